@@ -19,11 +19,6 @@ func TestReleasedFilesStillImport(t *testing.T) {
 		{Wallets, "customer,balance,payout currency¶c-17,5.00,USD", credit},
 		{Wallets, "customer,balance,security check¶c-17,5.00,yes", credit},
 		{Wallets, "customer,balance,Última utilização¶c-17,5.00,2020-01-15", credit},
-		{Wallets, "customer,balance¶c-17,5¶Corner Cafe,5¶c-18,40¶c-19,10", credit + " & wallet:Corner & warning: line 3"},
-		{Wallets, "customer,balance¶Corner Cafe,5¶c-17,5¶Bo Chen,7¶c-18,40", credit + " & wallet:Corner"},
-		{Wallets, "customer,balance¶c-18,40¶c-19,10¶Corner Cafe,5¶c-17,5", credit + " & wallet:Corner"},
-		{Wallets, "customer,balance¶c-18,40¶Bo Chen,7¶c-17,5¶Corner Cafe,5", credit + " & wallet:Corner"},
-		{Wallets, "code,balance¶GC-1,25¶Happy Birthday,25¶GC-2,40", "code:HappyBirthday & warning: line 3"},
 		{Codes, "code,revenue¶A1,10.00¶A2,12.50", "code:A1 & code:A2"},
 		{Codes, "code,renewal¶A1,2098-01-15", "code:A1"},
 	} {

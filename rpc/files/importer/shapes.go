@@ -125,6 +125,8 @@ func (s *shapes) add(r *table.Row) {
 	}
 }
 
+func (s *shapes) hasLabels() bool { return s.count[phrase]+s.count[word] > 0 }
+
 // isOdd reports whether an ID is unlike the file's usual ones.
 func (s *shapes) isOdd(id string, own shape) bool {
 	// A random code may happen to have no digit.

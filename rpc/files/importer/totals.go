@@ -82,7 +82,7 @@ const maxCandidates = 100_000
 func (f *File) findTotals(ctx context.Context) error {
 	f.totals = map[int]*candidate{}
 
-	mayHaveTotals := f.opt.Kind == Wallets || f.opt.Kind != Usage && f.shapes.count[phrase] > 0
+	mayHaveTotals := f.opt.Kind == Wallets || f.opt.Kind != Usage && f.shapes.hasLabels()
 	if !mayHaveTotals {
 		return nil
 	}
@@ -114,8 +114,8 @@ func (f *File) findTotals(ctx context.Context) error {
 func (t *totalFinder) visit(r *row) {
 	c, own := t.candidateOf(r)
 
-	// A list without balances has too little arithmetic, so only a phrase that names a total is judged there.
-	isJudged := t.opt.Kind == Wallets || c.named && c.shape == phrase
+	// A list without balances has too little arithmetic, so only a label that names a total is judged there.
+	isJudged := t.opt.Kind == Wallets || c.named && c.isLabel()
 	isBlank := c.id == "" && !c.formula
 	if isBlank || !isJudged {
 		t.all.add(c.currency, own, 1)
@@ -327,29 +327,19 @@ func (t *totalFinder) finish() {
 	}
 }
 
-// judgeTotal returns the verdict on a line. With KeepIDs, the user has settled most of the ambiguous ones.
-func (f *File) judgeTotal(line int) verdict {
-	c := f.totals[line]
-	switch {
-	case c == nil:
-		return isRecord
-	case f.opt.KeepIDs && c.verdict() == ambiguousTotal && !c.isPlainTotal():
-		return mayBeTotal
-	}
-	return c.verdict()
-}
-
-// isNoTotal skips or rejects a total.
+// isNoTotal skips or rejects a total. KeepIDs accepts a row that only may be one.
 func (r *row) isNoTotal() bool {
-	switch r.judgeTotal(r.in.Line) {
-	case isTotal:
+	const stop = "%s; remove the row if it is one, or else %s"
+
+	switch c := r.totals[r.in.Line]; {
+	case c == nil, c.verdict() == isRecord:
+		return true
+	case c.verdict() == isTotal:
 		r.skipped = "summary row"
-	case ambiguousTotal:
-		c, remedy := r.totals[r.in.Line], "pass --keep-ids"
-		if c.isPlainTotal() {
-			remedy = "import it from a file of its own"
-		}
-		r.failf("%s; remove the row if it is one, or else %s", c.describe(), remedy)
+	case c.isPlainTotal():
+		r.failf(stop, c.describe(), "import it from a file of its own")
+	case !r.opt.KeepIDs:
+		r.failf(stop, c.describe(), "pass --keep-ids")
 	default:
 		return true
 	}
@@ -358,9 +348,16 @@ func (r *row) isNoTotal() bool {
 
 func (f *File) totalWarnings() (warnings []string) {
 	for _, line := range slices.Sorted(maps.Keys(f.totals)) {
-		outcome := map[verdict]string{mayBeTotal: "it is imported, so remove it if it is one", isTotal: "it is left out"}[f.judgeTotal(line)]
+		c, outcome := f.totals[line], ""
+		switch {
+		case c.verdict() == isTotal:
+			outcome = "it is left out"
+		case c.verdict() != isRecord && f.opt.KeepIDs && !c.isPlainTotal():
+			outcome = "it is imported because of --keep-ids, so remove it if it is one"
+		}
+
 		if outcome != "" && len(warnings) < maxTotalWarnings {
-			warnings = append(warnings, fmt.Sprintf("line %d: %s; %s", line, f.totals[line].describe(), outcome))
+			warnings = append(warnings, fmt.Sprintf("line %d: %s; %s", line, c.describe(), outcome))
 		}
 	}
 	return warnings

@@ -28,8 +28,7 @@ type rowGroups struct {
 }
 
 func (g *rowGroups) add(r *row, c *candidate, own tally) {
-	hasLabels := r.shapes.count[phrase]+r.shapes.count[word] > 0
-	if r.opt.Kind != Wallets || !hasLabels {
+	if r.opt.Kind != Wallets || !r.shapes.hasLabels() {
 		return
 	}
 

@@ -2,6 +2,9 @@ package importer
 
 import "testing"
 
+// refusedAlways is the outcome of a total that --keep-ids does not accept.
+const refusedAlways = "problem: & looks like a total & a file of its own"
+
 func TestTotalsAreKnownByArithmeticAndShape(t *testing.T) {
 	const (
 		cards   = "code,balance¶GC-1,10¶GC-2,5¶"
@@ -22,7 +25,7 @@ func TestTotalsAreKnownByArithmeticAndShape(t *testing.T) {
 
 		cards + "Noch offen,15":                          refused,
 		cards + "OFFEN,15":                               refused,
-		cards + "Total outstanding,12":                   refused,
+		cards + "Total outstanding,12":                   refusedAlways,
 		cards + "Total owed,15¶Mittelwert,7.5":           refused,
 		"code,balance¶Noch offen,15¶GC-1,10¶GC-2,5":      refused,
 		"code,balance¶GC-0001,10¶GC-0002,5¶2,15":         refused,
@@ -32,17 +35,17 @@ func TestTotalsAreKnownByArithmeticAndShape(t *testing.T) {
 		cards + "Total,15":                     "warning: line 4 & equals the sum & it is left out",
 		cards + "Total,99":                     "!9900 & warning: line 4 & is not the sum",
 		cards + "Total,15¶Number of cards,2":   refused,
-		cards + "Total,15¶GC-3,4¶GC-4,1¶Sum,5": "code:GC-4 & !problem & !is not the sum",
+		cards + "Total,15¶GC-3,4¶GC-4,2¶Sum,6": "code:GC-4 & !problem & !is not the sum",
 
-		cards + "GC-3,15":                                     "balanceMinor:1500 & it is imported",
+		cards + "GC-3,15":                                     refused,
 		cards + "GC-3,15¶GC-4,1":                              "balanceMinor:1500 & !warning",
-		cards + "TOTAL-10,15":                                 "balanceMinor:1500",
-		"wallet,balance¶17,5¶Bob,5":                           "wallet:Bob",
+		cards + "TOTAL-10,15":                                 refused,
+		"wallet,balance¶17,5¶Bob,5":                           refused,
 		cards + "BIRTHDAY,7":                                  "balanceMinor:700 & !warning",
-		dated + "GC-3,15,":                                    "balanceMinor:1500",
+		dated + "GC-3,15,":                                    refused,
 		"code,balance¶GC-1,10¶GC-2,10":                        "GC-2 & !warning",
-		"code,balance¶K7QW2MXP,10¶9HTR4BZC,5¶WXKPQRTM,15":     "balanceMinor:1500",
-		"customer,balance¶Ann Lee,10¶Bo Chen,5¶Cy Young,15":   "balanceMinor:1500",
+		"code,balance¶K7QW2MXP,10¶9HTR4BZC,5¶WXKPQRTM,15":     refused,
+		"customer,balance¶Ann Lee,10¶Bo Chen,5¶Cy Young,15":   refused,
 		"customer,balance¶Acme Ltd,10¶Bo Inc,5¶Total Wine,20": "balanceMinor:2000",
 	} {
 		checkOutcome(t, file, outcome(t, Options{Kind: Wallets}, file), want)
@@ -88,20 +91,15 @@ func TestTotalsOfSomeRows(t *testing.T) {
 		{teams + "Marketing,15,", refused},
 
 		{long + "Store-01,15¶CARD-4H7N-2W9R-03,3¶CARD-4H7N-2W9R-04,4¶Store-02,7", refused + " & !balanceMinor:1500 & !balanceMinor:700"},
-		{long + "OLD-01,15¶CARD-4H7N-2W9R-03,3¶CARD-4H7N-2W9R-04,4¶OLD-02,7¶OLD-03,1", "warning: line 4 & warning: line 7"},
+		{long + "OLD-01,15¶CARD-4H7N-2W9R-03,3¶CARD-4H7N-2W9R-04,4¶OLD-02,7¶OLD-03,1", refused + " & !balanceMinor:1500 & !balanceMinor:700"},
 		{cards + "Noch offen,12", refused},
-		{cards + "Razem,12", refused},
+		{cards + "Razem,12", refusedAlways},
 		{"code,balance¶GC-1,10¶Noch offen,10", refused},
 		{"code,balance¶GC-1,10¶Filiale Nord,10¶GC-2,5¶GC-3,1¶Filiale West,6", refused},
 		{"code,balance¶Noch offen,12¶GC-1,10¶GC-2,5", refused},
-		{"code,balance¶Happy Birthday,10¶GC-1,10¶GC-2,5", "code:HappyBirthday & warning: line 2"},
-		{"code,balance¶Happy Birthday,500¶GC-1,10¶GC-2,5", "balanceMinor:50000 & warning: line 2"},
-		{cards + "Happy Birthday,500", "balanceMinor:50000 & warning: line 4"},
-		{cards + "GC-3,10¶GC-4,10¶Happy Birthday,11", "balanceMinor:1100 & warning: line 6"},
-		{cards + "Happy Birthday,7", "balanceMinor:700 & warning: line 4"},
 		{cards + "SUM2026,7", "balanceMinor:700 & !warning"},
-		{shops + "Happy Birthday,13,N¶GC-5,1,S", "balanceMinor:1300 & !problem"},
-		{teams + "Marketing,100,", "balanceMinor:10000 & !problem"},
+		{shops + "Happy Birthday,13,N¶GC-5,1,S", refused},
+		{teams + "Marketing,100,", refused},
 	} {
 		checkOutcome(t, c.file, outcome(t, Options{Kind: Wallets}, c.file), c.want)
 	}
@@ -165,9 +163,56 @@ func TestRowThatHoldsAsMuchAsTheRestStopsTheImport(t *testing.T) {
 		{false, cards + "GC-4,38", "balanceMinor:3800 & !warning"},
 		{false, cards + "BIRTHDAY,500", "balanceMinor:50000"},
 		{false, names + "Di Park,38,EUR", "balanceMinor:3800 & !warning"},
-		{false, "code,balance¶GC-1,50¶GC-2,0¶GC-3,50¶GC-4,0", "code:GC-1"},
-		{false, "code,balance¶GC-1,10¶GC-2,20¶GC-3,30", "balanceMinor:3000"},
+		{false, "code,balance¶GC-1,50¶GC-2,0¶GC-3,50¶GC-4,0", refused + " & --keep-ids"},
+		{false, "code,balance¶GC-1,10¶GC-2,20¶GC-3,30", refused + " & --keep-ids"},
 	} {
 		checkOutcome(t, c.file, outcome(t, Options{Kind: Wallets, KeepIDs: c.keepIDs}, c.file), c.want)
+	}
+}
+
+func TestRowThatMayBeATotalStopsTheImport(t *testing.T) {
+	const cards = "code,balance¶GC-1,10¶GC-2,5¶"
+
+	for _, c := range []struct{ file, record string }{
+		{"code,balance¶Happy Birthday,10¶GC-1,10¶GC-2,5", "code:HappyBirthday"},
+		{"code,balance¶Happy Birthday,500¶GC-1,10¶GC-2,5", "balanceMinor:50000"},
+		{cards + "Happy Birthday,500", "balanceMinor:50000"},
+		{cards + "GC-3,10¶GC-4,10¶Happy Birthday,11", "balanceMinor:1100"},
+		{cards + "Happy Birthday,7", "balanceMinor:700"},
+		{cards + "GC-3,15", "balanceMinor:1500"},
+		{"code,balance¶GC-1,25¶Happy Birthday,25¶GC-2,40", "code:HappyBirthday"},
+		{"customer,balance¶c-17,5¶Corner Cafe,5¶c-18,40¶c-19,10", "wallet:Corner"},
+		{"customer,balance¶Corner Cafe,5¶c-17,5¶Bo Chen,7¶c-18,40", "wallet:Corner"},
+		{"customer,balance¶c-18,40¶c-19,10¶Corner Cafe,5¶c-17,5", "wallet:Corner"},
+		{"customer,balance¶c-18,40¶Bo Chen,7¶c-17,5¶Corner Cafe,5", "wallet:Corner"},
+	} {
+		checkOutcome(t, c.file, outcome(t, Options{Kind: Wallets}, c.file), "problem: & looks like a total & remove the row & --keep-ids & !"+c.record)
+		checkOutcome(t, c.file, outcome(t, Options{Kind: Wallets, KeepIDs: true}, c.file), c.record+" & it is imported")
+	}
+
+	// A file may need --keep-ids for its other rows.
+	for _, file := range []string{
+		"code,balance¶GC-1,25.00¶GC-2,50.00¶GC-3,200.00¶GC-4,40.00¶Liability,140.00",
+		"customer,balance¶a@example.com,10¶b@example.com,500¶c@example.com,5¶Outstanding,140",
+	} {
+		for _, keepIDs := range []bool{false, true} {
+			got := outcome(t, Options{Kind: Wallets, KeepIDs: keepIDs}, file)
+			checkOutcome(t, file, got, "problem: & looks like a total & remove the row & a file of its own & !14000")
+		}
+	}
+}
+
+func TestListStopsAtATotal(t *testing.T) {
+	for file, kind := range map[string]Kind{
+		"code¶A1¶A2¶A3¶Liability":                        Codes,
+		"code,used¶A1,1¶A2,1¶A3,0¶Count,1":               Codes,
+		"customer¶1001¶1002¶1003¶Average":                Customers,
+		"customer¶a@example.com¶b@example.com¶Total Due": Customers,
+	} {
+		checkOutcome(t, file, outcome(t, Options{Kind: kind}, file), "problem: & looks like a total & remove the row")
+	}
+
+	for _, file := range []string{"code¶A1¶A2¶SUMMER", "code¶A1¶A2¶BALANCE", "code¶A1¶A2¶TOTAL-10"} {
+		checkOutcome(t, file, outcome(t, Options{Kind: Codes}, file), "!warning")
 	}
 }

@@ -10,8 +10,8 @@ type verdict int
 
 const (
 	isRecord       verdict = iota
-	mayBeTotal             // it is imported with a warning
-	ambiguousTotal         // it stops the import
+	mayBeTotal             // it stops the import, and counts towards later totals
+	ambiguousTotal         // it stops the import, and may end the rows that it adds up
 	isTotal                // it is skipped with a warning
 )
 
@@ -117,15 +117,16 @@ func (c *candidate) verdict() verdict {
 	return v
 }
 
-// isPlainTotal reports whether both the ID and the amount are those of a total. KeepIDs does not accept such a row, because
+// isPlainTotal reports whether a row can hardly be anything but a total. KeepIDs does not accept such a row, because
 // a file may need that option for its other rows, such as wallets that are e-mail addresses.
 func (c *candidate) isPlainTotal() bool {
 	onlySaysTotal := c.named && !mayBeName(c.id, false)
 
-	// A row of 40 beside 10, 5 and 25 needs only an odd ID. One of 38 must say "Total".
+	// A row of 40 beside 10, 5 and 25 needs only an odd ID. One of 38 must say "Total", and one of 12 needs both.
 	isExactTotal := c.equalsRest && (c.odd || onlySaysTotal)
 	isCloseTotal := c.nearRest && onlySaysTotal
-	return isExactTotal || isCloseTotal
+	isLabelledTotal := c.odd && onlySaysTotal
+	return isExactTotal || isCloseTotal || isLabelledTotal
 }
 
 func (c *candidate) look() look {

@@ -2,9 +2,9 @@ package importer
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -25,11 +25,15 @@ var (
 	// restrictionWords matches a heading, in separate lower-case words, whose column may narrow a discount.
 	restrictionWords = regexp.MustCompile(`product|categor|collection|brand|variant|\bskus?\b|minimum|maximum|\bmin\b|` +
 		`exclu|restrict|appl(y|ies)|eligib|prerequisite|countr|role|segment|method|\b(group|channel|spend|subtotal|only|first order|new customer)s?\b`)
-	// noRestriction matches the ways in which exports write a rule that is not set.
-	noRestriction = regexp.MustCompile(`(?i)^(no|false|none|0+([.,]0+)?|\[]|a:0:\{})$`)
+	// noRestriction matches the ways in which exports write a rule that is not set. Spreadsheets translate "false".
+	noRestriction = regexp.MustCompile(`(?i)^(no|false|falsch|faux|falso|none|0+([.,]0+)?|\[]|a:0:\{})$`)
 )
 
-// rules reads the cells of a row that describe its discount. Its methods note the first obstacle and go on.
+// isSet reports whether a cell sets its rule.
+func isSet(text string) bool { return text != "" && !noRestriction.MatchString(text) }
+
+// rules reads the cells of a row that describe its discount. A value that cannot be read is a problem of the row, which
+// stops the import. A rule that is read, but that no payload can express, is an obstacle. The methods note either and go on.
 type rules struct {
 	row *row
 	// budget is the code's campaign, in whose currency the amounts are.
@@ -61,11 +65,11 @@ func (r *row) translate(c *cofferv1.CodeRecord) bool {
 
 	// A rule that is left out would widen the discount: 50 % off socks must not become 50 % off everything.
 	for _, key := range slices.Sorted(maps.Keys(in.cells)) {
-		if cell := in.cells[key]; !noRestriction.MatchString(cell.text) {
+		if cell := in.cells[key]; isSet(cell.text) {
 			in.refusef("it has a restriction in column %q", cell.heading)
 		}
 	}
-	if err := discount.Check(); err != nil {
+	if err := discount.Check(); err != nil { // it has several kinds, or none
 		in.refusef("%w", err)
 	}
 
@@ -117,117 +121,156 @@ func (in *rules) refusef(format string, args ...any) {
 	}
 }
 
-// take removes a cell and returns its text, which is empty if the row or the file lacks it.
-func (in *rules) take(heading string) string {
+// take removes a cell and returns it. Its text is empty if the row or the file lacks it.
+func (in *rules) take(heading string) ruleCell {
 	key := table.Fold(heading)
-	text := in.cells[key].text
+	cell := ruleCell{heading, in.cells[key].text}
 	delete(in.cells, key)
-	return text
+	return cell
+}
+
+// reject notes a value that cannot be read.
+func (in *rules) reject(cell ruleCell, reason string) {
+	in.row.failf("%s %.40q %s; correct the cell, or remove the row", cell.heading, cell.text, reason)
+}
+
+// word takes a cell that is empty or has one of the known words, and returns it folded.
+func (in *rules) word(heading string, known ...string) string {
+	cell := in.take(heading)
+	if cell.text != "" && !table.Among(cell.text, known) {
+		in.reject(cell, "is unknown (allowed: "+strings.Join(known, ", ")+")")
+	}
+	return table.Fold(cell.text)
+}
+
+// flag takes a cell that says yes or no. An empty one says no.
+func (in *rules) flag(heading string) bool {
+	cell := in.take(heading)
+	isYes, isKnown := boolean(cell.text)
+	if !isKnown && isSet(cell.text) {
+		in.reject(cell, "is neither yes nor no")
+	}
+	return isYes
 }
 
 func (in *rules) hasColumn(heading string) bool {
 	return slices.ContainsFunc(in.row.payload, func(i int) bool { return table.Fold(in.row.Mapping[i].Name) == table.Fold(heading) })
 }
 
-func (in *rules) percent(text string) float64 {
-	number := strings.TrimSpace(strings.TrimSuffix(text, "%"))
-	percent, err := strconv.ParseFloat(strings.Replace(number, ",", ".", 1), 64)
-	if err != nil {
-		in.refusef("%.40q is not a percentage", text)
+// sign says what a minus sign means in a cell.
+type sign int
+
+const (
+	positive   sign = iota // the value must have none
+	eitherSign             // -10 is 10 off, and so is 10
+)
+
+func (in *rules) percent(cell ruleCell, allowed sign) float64 {
+	percent, err := table.Percent(strings.TrimPrefix(cell.text, "'"))
+	_, isValid := coupon.PartsPerMillion(math.Abs(percent))
+
+	switch {
+	case err != nil:
+		in.reject(cell, err.Error())
+	case percent < 0 && allowed == positive:
+		in.reject(cell, "is negative")
+	case !isValid:
+		in.reject(cell, "is not from 0 to 100, with up to four decimals")
 	}
-	return percent
+	return math.Abs(percent)
 }
 
 // amount returns an amount in the minor units of the campaign: 7 is 700 in EUR, and 7 in JPY.
-func (in *rules) amount(text string) int64 {
-	if text == "" || noRestriction.MatchString(text) {
-		return 0
-	}
-
+func (in *rules) amount(cell ruleCell, allowed sign) int64 {
 	campaign, err := in.row.campaign(in.budget)
 	if err != nil {
 		in.budgetErr = err
 		return 0
 	}
 
-	minor, negative, err := new(table.Numbers).Amount("the amount", text, campaign.GetCurrency())
+	numbers := in.row.opt.Numbers // a copy, because a shop keeps each amount with the decimal mark that was typed
+	minor, negative, err := numbers.Amount(cell.heading, strings.TrimPrefix(cell.text, "'"), campaign.GetCurrency())
 	switch {
-	case errors.Is(err, table.ErrAmbiguous):
-		in.refusef("the amount %.40q has three decimals or a thousands separator", text)
 	case err != nil:
-		in.refusef("%w", err)
-	case negative:
-		return -minor
+		in.row.failf("%w", err)
+	case negative && allowed == positive:
+		in.reject(cell, "is negative")
 	}
 	return minor
+}
+
+// minimum returns the amount of a cell, or 0 if it sets none.
+func (in *rules) minimum(cell ruleCell) int64 {
+	if !isSet(cell.text) {
+		return 0
+	}
+	return in.amount(cell, positive)
 }
 
 // wooDiscount translates a coupon of WooCommerce.
 func wooDiscount(in *rules) (d coupon.Discount) {
 	// A coupon combines unless its owner has ticked this box.
-	isIndividual, _ := boolean(in.take("individual_use"))
-	if !isIndividual && in.hasColumn("individual_use") {
+	if !in.flag("individual_use") && in.hasColumn("individual_use") {
 		in.combining = "individual_use"
 	}
 
+	d.FreeShipping, d.Minimum = in.flag("free_shipping"), in.minimum(in.take("minimum_amount"))
+
 	value := in.take("coupon_amount")
-	if value == "" {
+	if value.text == "" && in.hasColumn("amount") {
 		value = in.take("amount")
 	}
 
-	switch kind := in.take("discount_type"); {
-	case value == "", noRestriction.MatchString(value): // a coupon for free shipping has a type, too
+	switch kind := in.take("discount_type").text; {
+	case value.text == "" && !d.FreeShipping:
+		in.row.failf("%s has no number, and the coupon has no free shipping; enter its value, or remove the row", value.heading)
+	case !isSet(value.text): // a coupon for free shipping has a type, too
 	case table.Among(kind, []string{"percent", "Percentage discount", "Cart % Discount"}):
-		d.Percent = in.percent(value)
+		d.Percent = in.percent(value, positive)
 	case table.Among(kind, []string{"fixed_cart", "Fixed cart discount", "Fixed basket discount", "Cart Discount"}):
-		d.Amount = in.amount(value)
+		d.Amount = in.amount(value, positive)
 	default:
 		in.refusef("%.40q is not a discount on the order", kind)
 	}
-
-	shipping := in.take("free_shipping")
-	isFree, isKnown := boolean(shipping)
-	if !isKnown && shipping != "" {
-		in.refusef("free_shipping %.40q is neither yes nor no", shipping)
-	}
-
-	d.FreeShipping, d.Minimum = isFree, in.amount(in.take("minimum_amount"))
 	return d
 }
 
 // shopifyDiscount translates a discount of Shopify, whose export writes 10 % as -10.0, and free shipping as -100.0.
 func shopifyDiscount(in *rules) (d coupon.Discount) {
 	for _, class := range []string{"Order", "Product", "Shipping"} {
-		heading := "Combines with " + class + " Discounts"
-		if text := in.take(heading); text != "" && !noRestriction.MatchString(text) {
-			in.combining = heading
+		if cell := in.take("Combines with " + class + " Discounts"); isSet(cell.text) {
+			in.combining = cell.heading
 		}
 	}
 
-	kind, class, unit := table.Fold(in.take("Type")), table.Fold(in.take("Discount Class")), table.Fold(in.take("Value Type"))
-	value := strings.TrimPrefix(strings.TrimPrefix(in.take("Value"), "'"), "-")
+	kind := in.word("Type", "Amount Off", "Amount Off Order", "Amount Off Products", "Buy X Get Y", "Free Shipping", "App")
+	class := in.word("Discount Class", "order", "product", "shipping")
+	unit, value := in.take("Value Type"), in.take("Value")
 
+	isPercent := table.Fold(unit.text) == "percentage"
 	isShipping := kind == "freeshipping" || kind == "" && class == "shipping"
 	isAmountOff := kind == "" || kind == "amountoff"
 	isOffOrder := kind == "amountofforder" || isAmountOff && class == "order"
 
 	switch {
-	case isShipping && (kind != "" || unit == "percentage" && in.percent(value) == 100):
+	case isShipping && (kind != "" || isPercent && in.percent(value, eitherSign) == 100):
 		d.FreeShipping = true
-	case isOffOrder && unit == "percentage":
-		d.Percent = in.percent(value)
-	case isOffOrder && unit == "fixedamount":
-		d.Amount = in.amount(value)
-	default:
+	case !isOffOrder:
 		in.refusef("its Type and Discount Class name neither an amount off the order nor free shipping")
+	case isPercent:
+		d.Percent = in.percent(value, eitherSign)
+	case table.Fold(unit.text) == "fixedamount":
+		d.Amount = in.amount(value, eitherSign)
+	default:
+		in.reject(unit, "is unknown (allowed: percentage, fixed_amount)")
 	}
 
 	// One column has both kinds of minimum: 3.0 is an amount, and 3 is a number of items.
 	minimum := in.take("Minimum Purchase Requirements")
-	if count, err := strconv.Atoi(minimum); err == nil && count > 0 {
+	if count, err := strconv.Atoi(minimum.text); err == nil && count > 0 {
 		in.refusef("its minimum %d is a number of items; write an amount as %[1]d.0", count)
 	}
 
-	d.Minimum = in.amount(minimum)
+	d.Minimum = in.minimum(minimum)
 	return d
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 func translating(currency string) Options {
@@ -33,9 +34,9 @@ func TestTranslation(t *testing.T) {
 		{"EUR", woo + "percent,50,,,,,yes,,", left + `"exclude_sale_items"`},
 		{"EUR", woo + "percent,50,,,,,,,12", left + `"product_brands"`},
 		{"EUR", woo + "fixed_product,5,,,,,,,", left + "not a discount on the order"},
-		{"EUR", woo + "percent,120,,,,,,,", left + "from 0 to 100"},
-		{"EUR", woo + "fixed_cart,-5,,,,,,,", left + "negative"},
-		{"EUR", woo + "fixed_cart,1.000,,,,,,,", left + "thousands separator"},
+		{"EUR", woo + "percent,120,,,,,,,", "problem: & from 0 to 100"},
+		{"EUR", woo + "fixed_cart,-5,,,,,,,", "problem: & negative"},
+		{"EUR", woo + "fixed_cart,1.000,,,,,,,", "problem: & thousands separator & --decimal-point"},
 
 		{"EUR", shopify + "-15.0,percentage,Amount Off,order,40.0,1", "payload:{percent:15,minimum_minor:4000} & !translated"},
 		{"EUR", shopify + "-7.5,fixed_amount,Amount Off,order,,", "payload:{amount_minor:750}"},
@@ -52,6 +53,54 @@ func TestTranslation(t *testing.T) {
 		opt.NoCombining, opt.AllShipping = true, true
 		checkOutcome(t, c.file, outcome(t, opt, c.file), c.want)
 	}
+}
+
+func TestTranslationReadsAValueOrStops(t *testing.T) {
+	const (
+		woo     = "post_title,discount_type,coupon_amount,free_shipping,minimum_amount,exclude_sale_items,individual_use¶A1,"
+		shopify = "Name,Times Used In Total,Value,Value Type,Type,Discount Class,Minimum Purchase Requirements¶A1,0,"
+		percent = ",percentage,Amount Off,order,"
+		amount  = ",fixed_amount,Amount Off,order,"
+		stops   = "problem: & !code:A1 & "
+	)
+
+	for file, want := range map[string]string{
+		shopify + "−12.5" + percent:         "payload:{percent:12.5}",
+		shopify + "'−12.5" + percent:        "payload:{percent:12.5}",
+		shopify + "–12.5" + percent:         "payload:{percent:12.5}",
+		shopify + "－１２．５％" + percent:        "payload:{percent:12.5}",
+		shopify + "(12.5)" + percent:        "payload:{percent:12.5}",
+		shopify + "12.5-" + percent:         "payload:{percent:12.5}",
+		shopify + `"− 12,5 %"` + percent:    "payload:{percent:12.5}",
+		shopify + "-12.125" + percent:       "payload:{percent:12.125}",
+		shopify + "−7.50" + amount:          "payload:{amount_minor:750}",
+		shopify + "(7.50)" + amount:         "payload:{amount_minor:750}",
+		woo + "percent,10,FALSCH,,FALSCH,1": "payload:{percent:10}",
+
+		shopify + "ten" + percent:                     stops + `Value "ten"`,
+		shopify + "#VALUE!" + percent:                 stops + `Value "#VALUE!"`,
+		shopify + "1e1" + percent:                     stops + `Value "1e1"`,
+		shopify + percent:                             stops + `Value ""`,
+		shopify + amount:                              stops + `Value ""`,
+		shopify + "-$7.50" + amount:                   stops + "the currency is EUR",
+		shopify + "-10" + percent + "forty":           stops + `"forty"`,
+		shopify + "-10,Prozent,Amount Off,order,":     stops + `Value Type "Prozent"`,
+		shopify + "-10,percentage,Rabatt,order,":      stops + `Type "Rabatt"`,
+		shopify + "-10,percentage,Amount Off,Bestel,": stops + `Discount Class "Bestel"`,
+		woo + "percent,−10,,,,1":                      stops + "negative",
+		woo + "percent,NaN,,,,1":                      stops + "coupon_amount has no number",
+		woo + "fixed_cart,,no,,,1":                    stops + "coupon_amount has no number",
+		woo + "percent,10,maybe,,,1":                  stops + `free_shipping "maybe"`,
+		woo + "percent,10,,,,maybe":                   stops + `individual_use "maybe"`,
+		woo + "percent,10,,some,,1":                   stops + `minimum_amount "some"`,
+	} {
+		checkOutcome(t, file, outcome(t, translating("EUR"), file), want+" & !warning: HoldCart")
+	}
+
+	const thousand = woo + "fixed_cart,1.000,,,,1"
+	opt := translating("EUR")
+	opt.Numbers = table.NewNumbers(true, false)
+	checkOutcome(t, thousand, outcome(t, opt, thousand), "payload:{amount_minor:100000}")
 }
 
 func TestTranslationStopsAtAChangeOfMeaning(t *testing.T) {

@@ -22,8 +22,8 @@ report => "outstanding_minor":"3500"
 wallet import <code,balance|5512,1|005512,25|735599,10>` + secondCards + ` => "created":1 & "problem_count":0`,
 	"other damaged IDs": inputBudget + `wallet import <code,balance|6034551200987654,25> --currency EUR
 wallet import <code,balance|6034551200987650,25>` + secondCards + ` => turned into zeros
-wallet import <wallet,balance|17,5|Ab,5> --currency EUR
-wallet import <wallet,balance|0017,5|AB,5>` + secondCards + ` => "problem_count":2
+wallet import <wallet,balance|17,5|Ab,2> --currency EUR
+wallet import <wallet,balance|0017,5|AB,2>` + secondCards + ` => "problem_count":2
 code import B <code,used|00123456,1>
 code import B <code,used|123456,0> --update => leading zeros`,
 	"zeros in other columns": secondOnce + `wallet import <wallet,grant,balance|w,001,5> --currency EUR

@@ -24,7 +24,7 @@ type ListFlags struct {
 	NoHeader     bool              `help:"The file has no header. Its columns are named 1, 2 and so on."`
 	Encoding     string            `help:"Character set of a file that is neither UTF-8 nor UTF-16, such as windows-1252, gbk or shift_jis." placeholder:"NAME"`
 	Sheet        string            `help:"Sheet of a workbook (default: the only visible one with data)." placeholder:"NAME"`
-	KeepIDs      bool              `help:"Take IDs as they are written, even 1.23457E+17, NULL or Total." name:"keep-ids"`
+	KeepIDs      bool              `help:"Take IDs as they are written, even 1.23457E+17 or NULL, and rows that only may be totals." name:"keep-ids"`
 	LowerEmails  bool              `help:"Convert customers' e-mail addresses to lower case."`
 	DryRun       bool              `help:"Show the columns, the totals and all problems without writing anything."`
 }
