@@ -196,7 +196,10 @@ func (r *orderRows) add(row *table.Row) error {
 
 	if cur != nil && id == cur.OrderId && own("state")+own("paid")+own("refunded") == "" { // another item of the same order
 		if own("amount") == "" {
-			return nil
+			if cur.State != cofferv1.OrderState_ORDER_STATE_PAID {
+				return nil
+			}
+			return r.requireBenefitAmount(row)
 		}
 		benefits, err := r.benefits(row, cur.Currency)
 		return cmp.Or(err, r.appendBenefits(row, benefits))
@@ -249,9 +252,13 @@ func (r *orderRows) parseOrder(row *table.Row) (l *cofferv1.OrderLine, err error
 	refunded, refundedErr := r.amount(row, "refunded", l.Currency)
 	l.Benefits, err = r.benefits(row, l.Currency)
 	state := r.states[table.Fold(row.Get("state"))]
+	if state == orderPaid || state == orderRefunded {
+		err = cmp.Or(err, r.requireAmounts(row, state))
+	}
+
 	switch state {
 	case orderRefunded:
-		l.PayoutPending = refunded < paid && row.Get("refunded") != ""
+		l.PayoutPending = refunded < paid
 
 		// The server only checks whether the refund covers the payment. If the file has no amounts, use 1 for both.
 		paid = max(paid, refunded, 1)
@@ -267,6 +274,39 @@ func (r *orderRows) parseOrder(row *table.Row) (l *cofferv1.OrderLine, err error
 		l.PaidMinor, l.RefundedMinor = &paid, &refunded
 	}
 	return l, cmp.Or(paidErr, refundedErr, err)
+}
+
+// requireAmounts rejects an empty cell where the state of a paid order says that money has moved. If 20.00 of 50.00 were
+// refunded, an empty cell would count as 50.00 or as nothing, and a repair would move the benefits accordingly.
+func (r *orderRows) requireAmounts(row *table.Row, state orderState) error {
+	claim := fmt.Sprintf("is %.40q", row.Get("state"))
+	if err := cmp.Or(r.requireCell(row, "paid", claim), r.requireBenefitAmount(row)); err != nil {
+		return err
+	}
+
+	hasRefund := state == orderRefunded || strings.Contains(table.Fold(row.Get("state")), "refunded") // also partially_refunded
+	if !hasRefund {
+		return nil
+	}
+	return r.requireCell(row, "refunded", claim)
+}
+
+func (r *orderRows) requireBenefitAmount(row *table.Row) error {
+	if row.Get("benefit") == "" {
+		return nil
+	}
+	return r.requireCell(row, "amount", fmt.Sprintf("has the benefit %.40q", row.Get("benefit")))
+}
+
+// requireCell rejects an empty cell of a column that the file has. claim is what the row says about its order.
+func (r *orderRows) requireCell(row *table.Row, column, claim string) error {
+	if !r.table.Has(column) || row.Get(column) != "" {
+		return nil
+	}
+
+	cell := strings.TrimSpace("cell " + row.Cell(column).Name())
+	return row.Annotate(column, fmt.Errorf("order %.60q %s, but its %s in column %q is empty; enter the amount, or 0 if it is nothing",
+		row.Get("order"), claim, cell, r.table.Header[r.table.Index(column)]))
 }
 
 // benefits returns a row's benefit. A benefit without a key is the order's total, which may be zero.

@@ -20,7 +20,7 @@ func readOrders(t *testing.T, text string, f Orders) (string, error) {
 	if err := os.WriteFile(f.Path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	f.Paid, f.Cancelled = []string{"paid", "done"}, []string{"cancelled"}
+	f.Paid, f.Cancelled = []string{"paid", "done", "partially_refunded"}, []string{"cancelled"}
 	var out []string
 	_, err := f.Read(io.Discard, func(l *cofferv1.OrderLine) error {
 		s := fmt.Sprintf("%s %d %s", l.GetOrderId(), l.GetState(), l.GetCurrency())
@@ -86,6 +86,34 @@ func TestOrdersRefuses(t *testing.T) {
 	} {
 		if _, err := readOrders(t, c.text, c.file); err == nil || !strings.Contains(err.Error(), c.words) {
 			t.Errorf("%s: %v, want %q", name, err, c.words)
+		}
+	}
+}
+
+// An empty cell is no amount where the order's state says that money has moved.
+func TestOrdersWithEmptyAmounts(t *testing.T) {
+	const header = "order_id,state,paid,refunded,benefit_key,benefit\n"
+	file := Orders{Currency: "EUR", Refunded: []string{"refunded", "erstattet"}}
+
+	for rows, want := range map[string]string{
+		"o,refunded,50,,,":              `line 2, column 15: order "o" is "refunded", but its cell in column "refunded" is empty`,
+		"o,erstattet,50,,,":             `is "erstattet", but its cell in column "refunded" is empty`,
+		"o,partially_refunded,50,,,":    `is "partially_refunded", but its cell in column "refunded" is empty`,
+		"o,refunded,,20,,":              `is "refunded", but its cell in column "paid" is empty`,
+		"o,paid,,0,,":                   `is "paid", but its cell in column "paid" is empty`,
+		"o,paid,50,0,coupon,":           `has the benefit "coupon", but its cell in column "benefit" is empty`,
+		"o,paid,50,0,card,5\no,,,,tea,": `line 3, column 10: order "o" has the benefit "tea"`,
+
+		"o,paid,50,,,":               "o 1 EUR 5000-0 =0",
+		"o,cancelled,,,coupon,":      "o 2 EUR 0-0 coupon=0",
+		"o,refunded,50,20,,\no,,,,,": "o 1 EUR 5000-2000 =0",
+	} {
+		got, err := readOrders(t, header+rows+"\n", file)
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%q: %s, want %s", rows, got, want)
 		}
 	}
 }
