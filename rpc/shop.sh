@@ -122,7 +122,7 @@ for ((number = 1; number <= orders; number++)); do
     committed[b]=$((committed[b] + discount))
     if ((number % 7 == 0)); then
       return_socks
-      pay_out "$(field owed_minor)"
+      pay_out "$(response=${response#*\"returned\"} field owed_minor)" # of this return, and not of the whole order
       refunded[b]=$((refunded[b] + socks_discount))
     fi
   fi

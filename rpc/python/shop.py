@@ -51,15 +51,16 @@ def hold_cart(order: str, customer: str, lines: list[CartLine], codes: list[str]
 
 
 def return_socks(order: str) -> int:
-    """Returns one line, and says what is owed. If no response arrives, the order shows whether the return took effect."""
+    """Returns one line, and says what that return owes. If no response arrives, the order shows whether the return took effect."""
     try:
-        returned = orders.refund_order(order_id=order, refund_id="r-1", lines=[{"line_id": "socks", "quantity": 1}])
-        return returned["owed_minor"]
+        after = orders.refund_order(order_id=order, refund_id="r-1", lines=[{"line_id": "socks", "quantity": 1}])
+        return after["refund"]["returned"]["owed_minor"]
     except CofferError as error:
         found = orders.get_order(order_id=order) if error.unknown else None
-        if not found or not found["refunds"]:
-            raise
-        return found["order"]["owed_minor"]
+        for refund in found["refunds"] if found else []:
+            if refund["refund_id"] == "r-1":
+                return refund["returned"]["owed_minor"]
+        raise
 
 
 def pay_out(order: str, amount: int) -> None:

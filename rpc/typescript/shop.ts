@@ -60,18 +60,19 @@ async function holdCart(request: HoldCartInput): Promise<Omit<HeldCart, "hold">>
   return cart;
 }
 
-/** Returns one line, and says what is owed. If no response arrives, the order shows whether the return took effect. */
+/** Returns one line, and says what that return owes. If no response arrives, the order shows whether the return took effect. */
 async function returnSocks(orderId: string): Promise<number> {
   try {
     const order = await orders.refundOrder({ orderId, refundId: "r-1", lines: [{ lineId: "socks", quantity: 1 }] });
-    return order.owedMinor;
+    return order.refund!.returned!.owedMinor;
   } catch (error) {
     const unknown = error instanceof CofferError && error.unknown;
     const found = unknown ? await orders.getOrder({ orderId }) : undefined;
-    if (!found?.refunds.length) {
+    const returned = found?.refunds.find(({ refundId }) => refundId === "r-1")?.returned;
+    if (!returned) {
       throw error;
     }
-    return found.order.owedMinor;
+    return returned.owedMinor;
   }
 }
 

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -145,22 +146,23 @@ func holdOrWait(ctx context.Context, orders client.Orders, req *cofferv1.HoldCar
 	}
 }
 
-// returnSocks returns one line, and says what is owed. If no response arrives, the order shows whether the return took
-// effect.
+// returnSocks returns one line, and says what that return owes. If no response arrives, the order shows whether the
+// return took effect.
 func returnSocks(ctx context.Context, orders client.Orders, order string) int64 {
-	returned, err := call(ctx, orders.RefundOrder, &cofferv1.RefundOrderRequest{
+	after, err := call(ctx, orders.RefundOrder, &cofferv1.RefundOrderRequest{
 		OrderId: order, RefundId: "r-1", Lines: []*cofferv1.RefundLine{{LineId: "socks", Quantity: 1}},
 	})
 	if !errors.Is(err, client.ErrOutcomeUnknown) {
 		check(err)
-		return returned.GetOwedMinor()
+		return after.GetRefund().GetReturned().GetOwedMinor()
 	}
 
 	found, getErr := call(ctx, orders.GetOrder, &cofferv1.GetOrderRequest{OrderId: order})
-	if len(found.GetRefunds()) == 0 {
+	i := slices.IndexFunc(found.GetRefunds(), func(r *cofferv1.OrderRefund) bool { return r.GetRefundId() == "r-1" })
+	if i < 0 {
 		check(errors.Join(err, getErr))
 	}
-	return found.GetOrder().GetOwedMinor()
+	return found.GetRefunds()[i].GetReturned().GetOwedMinor()
 }
 
 // payOut reports the bank's refund, after which nothing is owed.

@@ -3,6 +3,7 @@ package blackbox
 import (
 	"fmt"
 	"io"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -78,6 +79,42 @@ func TestManualReadmeSellsAfterReloads(t *testing.T) {
 			}
 			s.wantOutput(t, "campaign list", "… 50,000.00 49,990.00 0.00 10.00 …")
 		})
+	}
+}
+
+// The shoes come back before the socks are refunded. The customer has paid 40.00 in money for both.
+func TestManualReadmeRefundsEachReturnOnce(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	s, start, hold, commit := readmeSale(t)
+	source := sampleFor(s.url, codeBlocks(readPage(t, "README.md"), "python")[0])
+	socks := strings.TrimPrefix(source, start+hold+commit)
+	shoes := strings.NewReplacer("return-1", "return-2", "socks", "shoes").Replace(socks)
+
+	contains(t, runPython(t, source+shoes), " 1600\n", " 2400\n")
+}
+
+// An order's own owed_minor covers all of its returns, so a sample may only compare it with zero.
+func TestSamplesRefundTheReturnsOwnAmount(t *testing.T) {
+	t.Parallel()
+	samples := map[string]string{}
+	for _, path := range []string{"rpc/client/shop/main.go", "rpc/python/shop.py", "rpc/typescript/shop.ts", "rpc/shop.sh"} {
+		samples[path] = readFile(t, filepath.Join(repoRoot, path))
+	}
+	for path, page := range markdownPages(t) {
+		for _, fence := range []string{"go", "python", "ts"} {
+			samples[path] += strings.Join(codeBlocks(page, fence), "")
+		}
+	}
+
+	readsOwed := regexp.MustCompile(`(?i)owed_?minor`)
+	isSafe := regexp.MustCompile(`(?i)returned\W+(get|field )?owed_?minor|owed_?minor\W* [!=]==? 0`)
+	for path, source := range samples {
+		for line := range strings.Lines(source) {
+			if readsOwed.MatchString(line) && !isSafe.MatchString(line) {
+				t.Errorf("%s reads what the whole order owes: %s", path, line)
+			}
+		}
 	}
 }
 

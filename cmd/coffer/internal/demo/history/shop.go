@@ -149,12 +149,13 @@ func (s *shop) takeBack(ctx context.Context, cart *cofferv1.HoldCartRequest) err
 		OrderId: id, RefundId: "return-" + id, Reason: reasons[s.rnd.IntN(len(reasons))],
 		Lines: []*cofferv1.RefundLine{{LineId: cart.Lines[0].LineId, Quantity: 1}},
 	})
-	if err != nil || order.OwedMinor == 0 {
+	owed := order.GetRefund().GetReturned().GetOwedMinor()
+	if err != nil || owed == 0 {
 		return err
 	}
 
 	s.after(3*day, func(ctx context.Context) error {
-		_, err := s.api.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: id, RefundId: "refund-" + id, PaymentId: "pay-" + id, PaymentAmountMinor: &order.OwedMinor})
+		_, err := s.api.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: id, RefundId: "refund-" + id, PaymentId: "pay-" + id, PaymentAmountMinor: &owed})
 		return err
 	})
 	return nil
