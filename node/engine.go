@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
@@ -14,6 +15,13 @@ type readFaultReporter interface {
 
 type snapshotter interface {
 	Snapshot(ctx context.Context, dir string, progress func(done, total int64)) (path string, size int64, err error)
+}
+
+// oldCopyKeeper knows the copies of the store that upgrades and restores have left behind.
+type oldCopyKeeper interface {
+	RecordOldCopy(snapshot string) error
+	OldCopies(snapshots string) (descriptions []string, err error)
+	AgeOldCopies(snapshots string, served time.Duration) (deleted []string, err error)
 }
 
 type copyDetector interface {

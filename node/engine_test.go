@@ -15,6 +15,7 @@ var (
 	_ failureReporter   = (*embedded.Store)(nil)
 	_ readFaultReporter = (*embedded.Store)(nil)
 	_ snapshotter       = (*embedded.Store)(nil)
+	_ oldCopyKeeper     = (*embedded.Store)(nil)
 	_ copyDetector      = (*embedded.Store)(nil)
 	_ exposureReporter  = (*embedded.Store)(nil)
 	_ blockReporter     = (*pgkv.Store)(nil)

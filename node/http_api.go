@@ -74,11 +74,12 @@ func (n *Node) apiDeps(p *components, reg *prometheus.Registry) (server.Deps, er
 		Provider: provider,
 		Called:   recordAuth,
 
-		Node:     n.operatorView(p),
-		Leaving:  n.drainStarted,
-		Archive:  p.archive,
-		Snapshot: n.snapshot(p.engine),
-		Peers:    n.peerService(p),
+		Node:      n.operatorView(p),
+		Leaving:   n.drainStarted,
+		Archive:   p.archive,
+		Snapshot:  n.snapshot(p.engine),
+		OldCopies: p.copies.list,
+		Peers:     n.peerService(p),
 
 		Tracer:     n.tracer,
 		Registerer: reg,

@@ -45,6 +45,9 @@ func (n *Node) snapshotBeforeUpgrade(ctx context.Context, engine kv.Store, optio
 	if err == nil {
 		path, err = filepath.Abs(path)
 	}
+	if keeper, ok := engine.(oldCopyKeeper); ok && err == nil {
+		err = keeper.RecordOldCopy(path)
+	}
 	if err != nil {
 		return fmt.Errorf("take a snapshot before the upgrade: %w; the store is unchanged: "+
 			"fix the cause, or set snapshots to another directory, and start again", err)
@@ -54,7 +57,7 @@ func (n *Node) snapshotBeforeUpgrade(ctx context.Context, engine kv.Store, optio
 	undo := fmt.Sprintf("stop the node, move %s away, and run this with release 0.%d.0, not with this one: coffer store restore %s %s",
 		dir, format, path, dir)
 	n.log.Info().Str("path", path).Int64("size_bytes", size).Uint64("format", format).Str("to_undo", undo).
-		Msg("took a snapshot before upgrading the store; delete it once you no longer need it")
+		Msg("took a snapshot before upgrading the store; the node deletes it after 30 days, unless you move it")
 	return nil
 }
 

@@ -43,6 +43,7 @@ type components struct {
 	clock  *db.Clock
 	ledger *store.Store
 	backup *backupParts // nil without backup.files
+	copies *oldCopies   // nil unless the store is embedded
 
 	// The chain of executors; see buildExecutors
 	clients  facts.Executor // the entrance for API calls
@@ -202,6 +203,7 @@ func (n *Node) openLedger(ctx context.Context, p *components) (err error) {
 		n.log.Info().Uint64("format_before", from).Msg("the store was migrated; its former release cannot open it")
 	}
 
+	p.copies = n.newOldCopies(p)
 	n.warnAboutEngine(p.engine)
 	n.warnAboutAccess(p.engine)
 	return n.detectRestore(ctx, p.engine, p.ledger)

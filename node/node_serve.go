@@ -105,6 +105,9 @@ func (n *Node) startBackgroundWork(g *partGroup, p *components) {
 	g.start("format", func() error { return n.watchFormat(ctx, p) })
 	g.start("relay", func() error { return failureOf("relay", p.relay.Run(ctx)) })
 
+	if p.copies != nil {
+		g.startInfallible("old copies", func() { p.copies.run(ctx) })
+	}
 	if p.backup != nil {
 		g.startInfallible("backups", func() { p.backup.afterComparison(ctx, p.backup.schedule.Run) })
 	}

@@ -98,6 +98,8 @@ func (c *testClock) runTo(ctx context.Context, target time.Duration) error {
 // catchUp finishes the work that is due. Payments come first, because their outcomes decide which holds expire.
 func (c *testClock) catchUp(ctx context.Context) error {
 	p := c.p
+	p.copies.count(ctx)
+
 	for _, run := range []func(context.Context) error{
 		p.paymentScanner.CatchUp, p.work.CatchUp, p.expiry.CatchUp, p.lists.CatchUp,
 	} {

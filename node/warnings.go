@@ -22,6 +22,7 @@ func (v clusterView) warnings(ctx context.Context) ([]string, error) {
 		warnings = append(warnings, engine.Warnings()...)
 	}
 	warnings = append(warnings, p.backup.warnings()...)
+	warnings = append(warnings, p.copies.warnings()...)
 	if v.n.lacksBackup() {
 		warnings = append(warnings, noBackupWarning)
 	}

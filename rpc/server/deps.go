@@ -121,6 +121,8 @@ type Deps struct {
 	Archive Archive
 	// Snapshot serves TakeSnapshot. It is nil if the store has its own backup tools.
 	Snapshot Snapshot
+	// OldCopies, if not nil, describes the copies of the store that upgrades and restores have left behind.
+	OldCopies func() []string
 	// Peers, if not nil, enables forwarded commands from other nodes. Forwarded commands carry no token, so Peers.Allow
 	// is required if Tokens is set.
 	Peers *Peers

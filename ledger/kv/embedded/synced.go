@@ -32,7 +32,7 @@ import (
 // 30 seconds. If the SYNCED file is absent, as in stores from older releases, nothing is checked.
 
 // syncedName is the file that records the last synced version.
-const syncedName = "SYNCED"
+const syncedName = folder.SyncedName
 
 // markEvery is the interval between updates of the SYNCED file.
 const markEvery = time.Second

@@ -31,7 +31,8 @@ The "format" line shows the store's format and anything that blocks an upgrade. 
 line shows cluster.peers; any other node serves without a vote.
 
 A "warning" line names what will soon stop the sales or lose data, such as a failing backup, a
-full disk or an expiring certificate. Of these, each node knows only its own.
+full disk or an expiring certificate. Of these, each node knows only its own. It also names the
+old copies of an embedded store that upgrades and restores have left, and when they are deleted.
 
 A node counts as live once its heartbeat has been seen to change. So for its first two
 seconds, a new node shows all nodes as absent and unreachable. A misspelled node_id makes a

@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 	"github.com/coffer-ledger/coffer/ledger/store/migrate"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -25,7 +26,8 @@ It changes no balance, ledger entry or archive file. If it is interrupted, run i
 continues where it was. Then start the nodes, and run "coffer audit".
 
 A node migrates an embedded store by itself, and so does "coffer store restore". Like the
-node, this command first takes a snapshot of an embedded store.
+node, this command first takes a snapshot of an embedded store. The node deletes that
+snapshot after 30 days, unless you move it.
 
 Examples:
   coffer store migrate --store postgres://coffer@db/coffer
@@ -74,6 +76,9 @@ func (s *storeMigrate) migrate(c *cli.Context, loc storage.Location, format uint
 		progress, clearProgress := checksumProgress(c)
 		snapshot, _, err = loc.TakeSnapshot(c.Ctx, "", progress)
 		clearProgress()
+		if err == nil {
+			err = folder.RecordOldCopy(loc.Path, snapshot)
+		}
 		if err != nil {
 			return "", err
 		}

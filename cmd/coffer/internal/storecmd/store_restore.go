@@ -56,7 +56,8 @@ spending, so that the resent calls find their funds.
 With --replace, the old store stays unchanged until the new store is complete, and is then
 renamed to DIR-replaced-TIME. Stop its node first. The disk needs room for both stores, and the
 directory must not be a mount point. If the command fails, repeat it before you start a node.
-Delete the old store once you no longer need it, because later erasures do not reach it.
+Erasures do not reach the old store, so the node deletes it 30 days after "coffer cluster live".
+To keep it longer, move it to another directory.
 
 Restore a FoundationDB backup with fdbrestore.
 
@@ -136,6 +137,7 @@ func (s *storeRestore) Run(c *cli.Context) error {
 		}
 		if old != "" {
 			c.Printf("the old store is now %s\n", old)
+			c.Printf("the node deletes it 30 days after \"coffer cluster live\", unless you move it\n")
 		}
 		if s.Audit {
 			c.Printf("audit: ok\n")

@@ -5,13 +5,16 @@
 //	STORE.new  the same content, during creation
 //	LOCK       locked by the process that has the store open
 //	PLACE      its own file ID, for copy detection
+//	SYNCED     the last version that package embedded has synced
 //	data/      the engine's files
 //
 // A snapshot is a copy taken while the store was open. It has SNAPSHOT instead of STORE, and can only be read or
 // restored to a new store.
 //
-// All other files belong to package embedded. This package imports Pebble's vfs package, so that tests can simulate
-// disk faults and power loss. It imports package kv only for kv.ErrDamaged.
+// An upgrade and a restore leave an old copy behind, which has the file EXPIRY; see [OldCopy].
+//
+// This package imports Pebble's vfs package, so that tests can simulate disk faults and power loss. It imports package kv
+// only for kv.ErrDamaged.
 package folder
 
 import (
@@ -24,6 +27,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
+
+// SyncedName is the name of the file SYNCED.
+const SyncedName = "SYNCED"
 
 // Errors returned by Open, for use with errors.Is.
 var (

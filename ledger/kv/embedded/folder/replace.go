@@ -11,6 +11,13 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
+const (
+	// replacedInfix separates a store's name from the time at which it was replaced.
+	replacedInfix = "-replaced-"
+	// replacedReason is the identity of a replaced store, until a node serves it again.
+	replacedReason = "replaced by a restore"
+)
+
 // Replace has build create a store beside dir, and then puts that store in the place of dir. It returns the directory
 // to which it has moved the old store, or "" if dir was empty or absent. If build fails, the old store stays as it is.
 func Replace(dir string, build func(staging string) error) (old string, err error) {
@@ -93,11 +100,14 @@ func stage(dir string) (staging string, err error) {
 
 // moveAside renames a store, and marks it as a copy: it will lack what its successor spends, so it must start in standby.
 func moveAside(dir string) (old string, err error) {
-	old = dir + "-replaced-" + time.Now().UTC().Format(nameLayout)
+	old = dir + replacedInfix + time.Now().UTC().Format(nameLayout)
 	if err := os.Rename(dir, old); err != nil {
 		return "", err
 	}
-	_ = restrict(vfs.Default, old) // the successor must take its place even so
 
-	return old, errors.Join(markAsCopy(vfs.Default, old, "replaced by a restore"), Sync(vfs.Default, old))
+	// The successor must take its place even if these fail. A copy without a record is listed, and never deleted.
+	_ = restrict(vfs.Default, old)
+	_ = RecordOldCopy(dir, old)
+
+	return old, errors.Join(markAsCopy(vfs.Default, old, replacedReason), Sync(vfs.Default, old))
 }
