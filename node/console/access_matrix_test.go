@@ -242,10 +242,11 @@ func TestRestrictedKeys(t *testing.T) {
 	for range 4 { // an export of codes waits for their batches
 		w.must(w.Coupons.Advance(ctx, tenant, 100))
 	}
+	untilNow := &cofferv1.ReportScope{PeriodEnd: "2999-12"} // postings need an end
 	for number := range cofferv1.ExportDataset_name {
 		var file strings.Builder
 		w.Clock.Advance(10 * time.Second)
-		_, err := acme.Export(ctx, &cofferv1.ExportRequest{Dataset: cofferv1.ExportDataset(number)}, &file)
+		_, err := acme.Export(ctx, &cofferv1.ExportRequest{Dataset: cofferv1.ExportDataset(number), Scope: untilNow}, &file)
 		if number == int32(cofferv1.ExportDataset_EXPORT_DATASET_SALES) { // an order's account covers all of its funders
 			if client.ReasonOf(err) != ledger.PermissionDenied || file.Len() > 0 {
 				t.Errorf("the sales: %v\n%s", err, file.String())

@@ -3,6 +3,7 @@ package console
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/privacy"
@@ -35,7 +36,7 @@ func (v *visit) confirmErase() (*confirmation, error) {
 		balances = ignoreBalances
 	}
 
-	return &confirmation{
+	form := &confirmation{
 		Title: "Erase " + id, Area: "Customers", Button: "Erase for good", Danger: true,
 		Back: v.To("customer", "id", id),
 		Text: "This cannot be undone. All orders and charges with this attribute and value lose their personal details, " +
@@ -54,7 +55,17 @@ func (v *visit) confirmErase() (*confirmation, error) {
 				Value: v.argOr("balances", balances), Options: []string{awaitBalances, ignoreBalances},
 			},
 		},
-	}, nil
+	}
+
+	regions, err := v.server.OtherRegions(v.ctx)
+	if err != nil {
+		return nil, v.storeError(err)
+	}
+	if len(regions) > 0 {
+		hint := "Repeat the erasure in " + strings.Join(regions, ", and in ")
+		form.Fields = append(form.Fields, checkbox("this_region", "Erase only in this region", hint, v.arg("this_region") == checkedValue))
+	}
+	return form, nil
 }
 
 // otherSubjectNotes names the subjects that the erasure of the chosen one does not cover.
@@ -70,7 +81,7 @@ func otherSubjectNotes(chosen ledger.Attribute, others []ledger.Attribute) (note
 func (v *visit) erase() (string, error) {
 	res, err := v.customers.EraseCustomer(v.ctx, &cofferv1.EraseCustomerRequest{
 		ErasureId: v.arg("reference"), Attribute: v.arg("by"), Customer: v.arg("value"),
-		IgnoreBalances: v.arg("balances") == ignoreBalances,
+		IgnoreBalances: v.arg("balances") == ignoreBalances, ThisRegion: v.arg("this_region") == checkedValue,
 	})
 	return v.successURL(err, "erasure", "id", res.GetErasure().GetErasureId())
 }

@@ -269,7 +269,7 @@ func TestEveryTextFieldIsErasedOrListed(t *testing.T) {
 	p.plantCodes()
 	p.plantPayments()
 	p.plantOperations()
-	p.call("CustomerService/EraseCustomer", `"erasure_id":"T-1"`)
+	p.call("CustomerService/EraseCustomer", `"erasure_id":"T-1","this_region":true`)
 
 	seen := map[protoreflect.FullName]bool{}
 	for _, call := range storingCalls() {

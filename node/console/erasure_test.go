@@ -47,3 +47,18 @@ func TestEraseCustomer(t *testing.T) {
 		}
 	}
 }
+
+func TestErasureNamesTheOtherRegions(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	b := newBrowser(t, serve(t, w.node(t)))
+	b.open("erase-customer?id=c-1").omits(t, "this region")
+
+	_, err := w.Regions.Set(t.Context(), "eu", "http://127.0.0.1:1")
+	wantReason(t, "", err)
+
+	form := b.open("erase-customer?id=c-1")
+	form.has(t, "Repeat the erasure in region eu")
+	b.fill(form, "reference", "T-1").has(t, "would not reach region eu")
+	b.fill(form, "reference", "T-1", "this_region", "yes").has(t, "The erasure was requested.", "Region eu")
+}

@@ -3,7 +3,12 @@ package server
 import (
 	"context"
 	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
+	"github.com/coffer-ledger/coffer/internal/redact"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/privacy"
@@ -13,19 +18,40 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-type customerService struct{ store *store.Store }
+type customerService struct {
+	store     *store.Store
+	oldCopies func() []string // may be nil
+}
 
 func (s *customerService) ExportCustomer(
 	ctx context.Context, m *cofferv1.ExportCustomerRequest, stream cofferv1connect.CustomerServiceExportCustomerServerStream,
 ) error {
 	subject := ledger.Attribute{Name: m.GetAttribute(), Value: m.GetCustomer()}
-	return s.store.Privacy.Export(ctx, tenantOf(ctx), subject, func(r privacy.Record) error {
+	send := func(r privacy.Record) error {
 		res, err := s.describe(ctx, r)
 		if err != nil {
 			return err
 		}
 		return stream.Send(res)
-	})
+	}
+	if err := s.store.Privacy.Export(ctx, tenantOf(ctx), subject, send); err != nil {
+		return err
+	}
+
+	regions, err := otherRegions(ctx, s.store)
+	for i := 0; i < len(regions) && err == nil; i++ {
+		err = send(privacy.Record{Kind: "not reached", Text: regions[i]})
+	}
+	return err
+}
+
+// otherRegions describes the regions that have stores of their own, in the order of their names.
+func otherRegions(ctx context.Context, st *store.Store) (regions []string, err error) {
+	all, err := st.Regions.All(ctx)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		regions = append(regions, fmt.Sprintf("region %s, at %s", name, redact.URL(all[name].Address)))
+	}
+	return regions, err
 }
 
 // describe converts a record, and reads the order, code or wallet that it names.
@@ -79,12 +105,26 @@ func (s *customerService) summarize(ctx context.Context, id string) (*cofferv1.G
 func (s *customerService) EraseCustomer(
 	ctx context.Context, m *cofferv1.EraseCustomerRequest,
 ) (*cofferv1.EraseCustomerResponse, error) {
+	regions, err := otherRegions(ctx, s.store)
+	if err != nil {
+		return nil, err
+	}
+
+	// The erasure is not forwarded, because a region's token could then erase any customer of any other region.
+	if len(regions) > 0 && !m.GetThisRegion() {
+		return nil, &ledger.Rejection{
+			Code: ledger.InvalidArgument, Field: "this_region", Value: "unset",
+			Message: "is required, because the erasure would not reach " + strings.Join(regions, ", or "),
+			Instead: "erase the customer here and in each of those regions, with this_region set (--this-region)",
+		}
+	}
+
 	subject := ledger.Attribute{Name: m.GetAttribute(), Value: m.GetCustomer()}
 	task, err := s.store.Privacy.Erase(ctx, tenantOf(ctx), m.GetErasureId(), subject, m.GetIgnoreBalances())
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.EraseCustomerResponse{Erasure: erasureMessage(task)}, nil
+	return &cofferv1.EraseCustomerResponse{Erasure: s.erasureMessage(task, regions)}, nil
 }
 
 func (s *customerService) GetErasure(
@@ -94,13 +134,24 @@ func (s *customerService) GetErasure(
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetErasureResponse{Erasure: erasureMessage(task)}, nil
+
+	regions, err := otherRegions(ctx, s.store)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.GetErasureResponse{Erasure: s.erasureMessage(task, regions)}, nil
 }
 
-func erasureMessage(task *schema.Erasure) *cofferv1.Erasure {
+// erasureMessage adds the regions and the old copies as they are now, so that a deleted copy leaves the list.
+func (s *customerService) erasureMessage(task *schema.Erasure, regions []string) *cofferv1.Erasure {
+	var copies []string
+	if s.oldCopies != nil {
+		copies = s.oldCopies()
+	}
+
 	m := &cofferv1.Erasure{
 		ErasureId: task.ID, State: cofferv1.ErasureState_ERASURE_STATE_RUNNING, WaitingFor: task.Waiting,
-		ChangedRecords: task.Changed, NotReached: task.Remaining, NobodyFound: privacy.FoundNobody(task),
+		ChangedRecords: task.Changed, NotReached: slices.Concat(regions, copies, task.Remaining), NobodyFound: privacy.FoundNobody(task),
 		CreateTime: convert.Timestamp(task.Created), EndTime: convert.Timestamp(task.Ended),
 	}
 	if !task.Ended.IsZero() {
@@ -114,3 +165,8 @@ func erasureMessage(task *schema.Erasure) *cofferv1.Erasure {
 // Privacy returns the part of the store in which the console keeps what must stay out of the ledger. It checks no
 // permissions.
 func (s *Server) Privacy() *privacy.Store { return s.store.Privacy }
+
+// OtherRegions describes the regions that an erasure does not reach. It checks no permissions.
+func (s *Server) OtherRegions(ctx context.Context) ([]string, error) {
+	return otherRegions(ctx, s.store)
+}

@@ -90,7 +90,7 @@ func (s *Server) registerAdminServices(deps *Deps) {
 
 	cofferv1connect.RegisterLedgerServiceHandler(s.rpc, &ledgerService{store: st, regions: locator{deps.Locator}, callLog: deps.CallLog})
 	cofferv1connect.RegisterKeyServiceHandler(s.rpc, &keyService{keys: s.gate.Keys()})
-	cofferv1connect.RegisterCustomerServiceHandler(s.rpc, &customerService{store: st})
+	cofferv1connect.RegisterCustomerServiceHandler(s.rpc, &customerService{store: st, oldCopies: deps.OldCopies})
 
 	cofferv1connect.RegisterOperatorServiceHandler(s.rpc, &operatorService{
 		store:    st,

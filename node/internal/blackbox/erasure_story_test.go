@@ -229,10 +229,11 @@ func (w shopOfAna) placesWith(text string) []string {
 		search(string(w.store.Keys.Relative(row.Key)[1]), row.Key, row.Value)
 	}
 	w.store.Clock.Advance(time.Minute)
+	untilNow := &cofferv1.ReportScope{PeriodEnd: "2999-12"} // postings need an end
 	for dataset := range cofferv1.ExportDataset_name {
 		var file bytes.Buffer
 		if dataset != 0 {
-			w.must(w.client.Export(w.Context(), &cofferv1.ExportRequest{Dataset: cofferv1.ExportDataset(dataset)}, &file))
+			w.must(w.client.Export(w.Context(), &cofferv1.ExportRequest{Dataset: cofferv1.ExportDataset(dataset), Scope: untilNow}, &file))
 		}
 		search("exports", file.Bytes())
 	}

@@ -100,7 +100,7 @@ var operations = []operation{
 	{call, "ListDeadLetters", `"queue":"mail"`},
 	{call, "GetReport", ``},
 	{call, "GetReport", `"revenue":true`},
-	{call, "Export", `"dataset":"EXPORT_DATASET_POSTINGS","daily":true`},
+	{call, "Export", `"dataset":"EXPORT_DATASET_POSTINGS","daily":true,"scope":{"period_end":"2999-12"}`},
 	{fullScan, "Export", `"dataset":"EXPORT_DATASET_BALANCES"`},
 	{fullScan, "Export", `"dataset":"EXPORT_DATASET_REVENUE_DETAILS"`},
 	{fullScan, "Export", `"dataset":"EXPORT_DATASET_REVENUE_DETAILS","by_wallet":true`},

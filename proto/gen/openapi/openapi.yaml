@@ -2955,6 +2955,9 @@ components:
         ignore_balances:
           description: If true, money in the customer's wallets does not delay the erasure. It stays in them.
           type: boolean
+        this_region:
+          description: Confirms that the erasure covers only the region that gets this call. A store that has other regions rejects an erasure without it, and names them. Send the same request to each.
+          type: boolean
       type: object
     EraseCustomerResponse:
       properties:
@@ -2983,7 +2986,7 @@ components:
           description: True if the erasure has ended without finding a record of the customer, and so has erased nothing. Check the spelling and the attribute, and start another erasure with a new ID.
           type: boolean
         not_reached:
-          description: Where personal data may remain.
+          description: Where personal data may remain, including each other region and each old copy of an embedded store.
           items:
             type: string
           type: array

@@ -45,3 +45,23 @@ func TestErasureReachesTheCountersOfAnAddressInAnyCase(t *testing.T) {
 	s.cli(t, strings.Fields("charge create j-3 --wallet acme --amount 1 --attribute email=Ann@X.com")...)
 	s.cli(t, strings.Fields("charge create j-4 --wallet acme --amount 1 --attribute email=ANN@x.com")...)
 }
+
+func TestErasureDoesNotPassForOneOfAllRegions(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	us, eu := serve(t, t.TempDir()), serve(t, t.TempDir())
+	us.cli(t, "region", "add", "eu", "--address", eu.url)
+	for _, s := range []*served{us, eu} {
+		s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+		s.cli(t, "code", "create", "SPRING", "--customer", "c-17", "--key", "welcome")
+	}
+	otherRegion := "region eu, at " + eu.url
+
+	fails(t, exitFailed, otherRegion, "customer", "erase", "c-17", "--id", "T-1", "--server", us.url)
+	fails(t, exitFailed, "does not exist", "customer", "erasure", "T-1", "--server", us.url)
+	contains(t, us.cli(t, "customer", "export", "c-17"), `"code"`, otherRegion)
+
+	contains(t, us.cli(t, "customer", "erase", "c-17", "--id", "T-1", "--this-region"), "COMPLETED; records changed: 1", "not reached: "+otherRegion)
+	fails(t, exitFailed, "has nothing about", "customer", "export", "c-17", "--server", us.url)
+	contains(t, eu.cli(t, "customer", "export", "c-17"), `"code"`)
+}

@@ -19,6 +19,9 @@ import (
 // updateDocsEnv makes TestManualCommands replace outdated output in the pages instead of failing.
 const updateDocsEnv = "COFFER_TEST_UPDATE_DOCS"
 
+// thisMonth is how the manual's commands name the current month.
+const thisMonth = `"$(date -u +%Y-%m)"`
+
 // readerService is the URL at which the manual expects the reader's own service.
 const readerService = "http://127.0.0.1:8080"
 
@@ -126,7 +129,7 @@ func (s *shellSession) follow(t *testing.T, step transcriptStep) (output string,
 // run runs a shell command. For speed, coffer itself runs in-process.
 func (s *shellSession) run(t *testing.T, command string) (succeeded bool, output string) {
 	t.Helper()
-	command = strings.NewReplacer("TOKEN", s.token, readerService, s.service).Replace(command)
+	command = strings.NewReplacer("TOKEN", s.token, readerService, s.service, thisMonth, time.Now().UTC().Format("2006-01")).Replace(command)
 	line, isCoffer := strings.CutPrefix(strings.TrimPrefix(command, "./"), "coffer ")
 	if !isCoffer {
 		if documented := "http://" + node.DefaultListen; strings.Contains(command, documented) {

@@ -36,8 +36,8 @@ type Export struct {
 // Help returns the extended help text.
 func (Export) Help() string {
 	return `The export reads the store and the archive, and all rows have the same cutoff. The default
-period is everything up to now, or the current month for report, postings and revenue
-with its details.
+period is everything up to now, or the current month for report and revenue with its
+details. Postings need --month or --to, so that no unfinished month is posted by mistake.
 The format "spreadsheet" is CSV with amounts in major units and an apostrophe before text
 that a spreadsheet would change, such as 007 or 1-2. A file appears only when it is complete,
 and only its owner can read it. --timeout does not apply.

@@ -3,6 +3,7 @@ package reviewcmd
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -53,9 +54,15 @@ func (e *customerExport) Run(c *cli.Context) error {
 	if err != nil {
 		return s.ExplainError(err)
 	}
-	if len(records) == 0 {
+
+	isFinding := func(r *cofferv1.ExportCustomerResponse) bool { return r.GetKind() != "not reached" }
+	if !slices.ContainsFunc(records, isFinding) {
+		for _, place := range records {
+			c.Notef("not reached: %s\n", place.GetText())
+		}
 		return fmt.Errorf("%s has nothing about %q; check its spelling and case, and pass --by for another attribute than customer", c.TenantName(), e.Customer)
 	}
+
 	for _, record := range records {
 		if err := c.PrintMessage(record); err != nil {
 			return err
@@ -69,6 +76,7 @@ type customerErase struct {
 
 	ID             string `help:"Your reference for the request, such as a ticket number. It must not name the customer." required:"" placeholder:"ID"`
 	IgnoreBalances bool   `help:"Do not wait for the customer's wallets to be empty. The money stays in them."`
+	ThisRegion     bool   `help:"Erase only in this region. Required with a store per region; repeat the command in each."`
 	NoWait         bool   `help:"Return once the erasure has started."`
 }
 
@@ -86,7 +94,7 @@ limits start from zero.
 
 Open holds, money in the customer's wallets, and unfinished sagas, tasks and approvals delay
 the erasure. It continues by itself, also after a restart; repeat the command to have it
-check at once. Erase in each region, and again after restoring or importing older data.
+check at once. Erase again after restoring or importing older data.
 
 Examples:
   coffer customer erase c-17 --id ticket-4711
@@ -100,7 +108,7 @@ func (e *customerErase) Run(c *cli.Context) error {
 	}
 	defer s.Close()
 	task, err := cli.Call(c, s, s.EraseCustomer, &cofferv1.EraseCustomerRequest{
-		ErasureId: e.ID, Customer: e.Customer, Attribute: e.By, IgnoreBalances: e.IgnoreBalances,
+		ErasureId: e.ID, Customer: e.Customer, Attribute: e.By, IgnoreBalances: e.IgnoreBalances, ThisRegion: e.ThisRegion,
 	})
 	for !e.NoWait && task.GetState() == cofferv1.ErasureState_ERASURE_STATE_RUNNING && pause.For(c.Ctx, erasurePoll) {
 		task, err = cli.Call(c, s, s.GetErasure, task.GetErasureId())

@@ -236,8 +236,11 @@ type EraseCustomerRequest struct {
 	Attribute string `protobuf:"bytes,3,opt,name=attribute,proto3" json:"attribute,omitempty"`
 	// If true, money in the customer's wallets does not delay the erasure. It stays in them.
 	IgnoreBalances bool `protobuf:"varint,4,opt,name=ignore_balances,json=ignoreBalances,proto3" json:"ignore_balances,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Confirms that the erasure covers only the region that gets this call. A store that has other regions rejects an
+	// erasure without it, and names them. Send the same request to each.
+	ThisRegion    bool `protobuf:"varint,5,opt,name=this_region,json=thisRegion,proto3" json:"this_region,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EraseCustomerRequest) Reset() {
@@ -294,6 +297,13 @@ func (x *EraseCustomerRequest) GetAttribute() string {
 func (x *EraseCustomerRequest) GetIgnoreBalances() bool {
 	if x != nil {
 		return x.IgnoreBalances
+	}
+	return false
+}
+
+func (x *EraseCustomerRequest) GetThisRegion() bool {
+	if x != nil {
+		return x.ThisRegion
 	}
 	return false
 }
@@ -439,7 +449,7 @@ type Erasure struct {
 	WaitingFor []string `protobuf:"bytes,3,rep,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
 	// The number of records that were rewritten or deleted.
 	ChangedRecords uint64 `protobuf:"varint,4,opt,name=changed_records,json=changedRecords,proto3" json:"changed_records,omitempty"`
-	// Where personal data may remain.
+	// Where personal data may remain, including each other region and each old copy of an embedded store.
 	NotReached []string               `protobuf:"bytes,5,rep,name=not_reached,json=notReached,proto3" json:"not_reached,omitempty"`
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	EndTime    *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
@@ -551,13 +561,15 @@ const file_coffer_v1_customer_proto_rawDesc = "" +
 	"\x05order\x18\x04 \x01(\v2\x1f.coffer.v1.ExplainOrderResponseR\x05order\x12)\n" +
 	"\x06coupon\x18\x05 \x01(\v2\x11.coffer.v1.CouponR\x06coupon\x12)\n" +
 	"\x06wallet\x18\x06 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12@\n" +
-	"\rorder_summary\x18\a \x01(\v2\x1b.coffer.v1.GetOrderResponseR\forderSummary\"\xb4\x01\n" +
+	"\rorder_summary\x18\a \x01(\v2\x1b.coffer.v1.GetOrderResponseR\forderSummary\"\xd5\x01\n" +
 	"\x14EraseCustomerRequest\x12&\n" +
 	"\n" +
 	"erasure_id\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\terasureId\x12$\n" +
 	"\bcustomer\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\bcustomer\x12%\n" +
 	"\tattribute\x18\x03 \x01(\tB\a\xbaH\x04r\x02(@R\tattribute\x12'\n" +
-	"\x0fignore_balances\x18\x04 \x01(\bR\x0eignoreBalances\"E\n" +
+	"\x0fignore_balances\x18\x04 \x01(\bR\x0eignoreBalances\x12\x1f\n" +
+	"\vthis_region\x18\x05 \x01(\bR\n" +
+	"thisRegion\"E\n" +
 	"\x15EraseCustomerResponse\x12,\n" +
 	"\aerasure\x18\x01 \x01(\v2\x12.coffer.v1.ErasureR\aerasure\";\n" +
 	"\x11GetErasureRequest\x12&\n" +

@@ -116,7 +116,8 @@ const (
 	ExportDataset_EXPORT_DATASET_BALANCES ExportDataset = 12
 	// The rows of GetReportResponse.revenue.
 	ExportDataset_EXPORT_DATASET_REVENUE ExportDataset = 13
-	// The same figures as a journal in money, with one balanced entry per month or day, and currency.
+	// The same figures as a journal in money, with one balanced entry per month or day, and currency. The scope
+	// must have a period_end.
 	ExportDataset_EXPORT_DATASET_POSTINGS ExportDataset = 14
 	// The account at the cutoff of each order with a total that first spent a benefit in the period. An earlier order that
 	// has changed in the period has a row with the differences.

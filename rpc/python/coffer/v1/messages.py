@@ -5158,7 +5158,7 @@ class Erasure(TypedDict):
     waiting_for: List[str]
     #: The number of records that were rewritten or deleted.
     changed_records: int
-    #: Where personal data may remain.
+    #: Where personal data may remain, including each other region and each old copy of an embedded store.
     not_reached: List[str]
     create_time: NotRequired[str]
     end_time: NotRequired[str]
@@ -6042,7 +6042,8 @@ ExportDataset = Literal[
     "EXPORT_DATASET_BALANCES",
     # The rows of GetReportResponse.revenue.
     "EXPORT_DATASET_REVENUE",
-    # The same figures as a journal in money, with one balanced entry per month or day, and currency.
+    # The same figures as a journal in money, with one balanced entry per month or day, and currency. The scope must
+    # have a period_end.
     "EXPORT_DATASET_POSTINGS",
     # The account at the cutoff of each order with a total that first spent a benefit in the period. An earlier
     # order that has changed in the period has a row with the differences.

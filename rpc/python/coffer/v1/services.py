@@ -4635,6 +4635,7 @@ class CustomerService(Service):
         customer: str | None = None,
         attribute: str | None = None,
         ignore_balances: bool | None = None,
+        this_region: bool | None = None,
     ) -> messages.EraseCustomerResponse:
         """EraseCustomer starts a task that removes a customer's personal data, and cannot be undone. If the
         customer has an unfinished erasure, it returns that one, which then checks again what it waits for.
@@ -4676,12 +4677,16 @@ class CustomerService(Service):
         attribute: The attribute that has the value in customer, such as email for a guest. Defaults to customer.
 
         ignore_balances: If true, money in the customer's wallets does not delay the erasure. It stays in them.
+
+        this_region: Confirms that the erasure covers only the region that gets this call. A store that has other
+        regions rejects an erasure without it, and names them. Send the same request to each.
         """
         return self._unary("CustomerService/EraseCustomer", messages.EraseCustomerResponse, {
             "erasure_id": erasure_id,
             "customer": customer,
             "attribute": attribute,
             "ignore_balances": ignore_balances,
+            "this_region": this_region,
         })
 
     def get_erasure(

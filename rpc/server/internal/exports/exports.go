@@ -60,7 +60,7 @@ func New(st *store.Store, log *activity.Log, caller Caller) *Exporter {
 	return &Exporter{store: st, reports: st.Reports(), activity: log, caller: caller}
 }
 
-// Check rejects the options of a request that its dataset would ignore.
+// Check rejects the options of a request that its dataset would ignore, or needs and lacks.
 func Check(m *cofferv1.ExportRequest) *ledger.Rejection {
 	if r := checkRevenueOptions(m); r != nil {
 		return r

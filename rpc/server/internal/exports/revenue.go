@@ -66,7 +66,7 @@ type xeroRow struct {
 // taxRateKey is the key of ExportRequest.accounts that names the tax rate of a xeroRow.
 const taxRateKey, defaultTaxRate = "tax_rate", "Tax Exempt"
 
-// checkRevenueOptions rejects options that the dataset would ignore.
+// checkRevenueOptions rejects options that the dataset would ignore, or needs and lacks.
 func checkRevenueOptions(m *cofferv1.ExportRequest) *ledger.Rejection {
 	postings := m.GetDataset() == cofferv1.ExportDataset_EXPORT_DATASET_POSTINGS
 	inMoney := postings || m.GetDataset() == cofferv1.ExportDataset_EXPORT_DATASET_REVENUE
@@ -79,6 +79,8 @@ func checkRevenueOptions(m *cofferv1.ExportRequest) *ledger.Rejection {
 		return ledger.Invalid("daily", "true", "with revenue or postings", "does not apply to this dataset")
 	case m.GetByWallet() && !details:
 		return ledger.Invalid("by_wallet", "true", "with revenue-details", "does not apply to this dataset")
+	case postings && m.GetScope().GetPeriodEnd() == "":
+		return errOpenPostings()
 	case currency == "":
 		return nil
 	case !inMoney && !details:
@@ -87,6 +89,16 @@ func checkRevenueOptions(m *cofferv1.ExportRequest) *ledger.Rejection {
 		return ledger.Invalid("currency", ledger.Excerpt(currency), "the ISO 4217 code of the prices", "is not a currency")
 	default:
 		return ledger.CheckUnit("currency", currency)
+	}
+}
+
+// errOpenPostings rejects postings that would end now. On 1 May, they would book the first hours of May under the number of
+// May's journal entry, and May's own export would book those hours again.
+func errOpenPostings() *ledger.Rejection {
+	return &ledger.Rejection{
+		Code: ledger.InvalidArgument, Field: "period_end", Value: "unset",
+		Message: "is required for postings, because the current month is unfinished, and would be posted again when it has ended",
+		Instead: "name the last month or day to post, as with --month or --to",
 	}
 }
 

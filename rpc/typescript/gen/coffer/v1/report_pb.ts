@@ -1234,7 +1234,8 @@ export enum ExportDataset {
   REVENUE = 13,
 
   /**
-   * The same figures as a journal in money, with one balanced entry per month or day, and currency.
+   * The same figures as a journal in money, with one balanced entry per month or day, and currency. The scope
+   * must have a period_end.
    *
    * @generated from enum value: EXPORT_DATASET_POSTINGS = 14;
    */
