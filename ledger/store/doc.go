@@ -70,8 +70,8 @@
 //   - A batch that repeatedly conflicts with another node's batches forces that node to retry once, by committing a
 //     write conflict range without data, on every third attempt.
 //   - The version of the last commit is used for at most two seconds.
-//   - FoundationDB throttles clients by delaying read versions, so the batch still requests one and waits for it after
-//     the commit.
+//   - FoundationDB throttles clients by delaying read versions, so a batch still requests one and waits for it after
+//     the commit, unless one was granted in the last quarter of a second.
 //   - A coupon code's row, counters and failed guesses are read in the first round. A unique code without a budget
 //     takes one more, to route it; shared codes' budgets are cached.
 //   - A commit or release takes one more to find the order's buckets, which travel with a forwarded command. The node

@@ -9,16 +9,17 @@
 //   - After commit_unknown_result (1021), the transaction may have committed.
 //     After transaction_timed_out (1031) or a cancellation during commit, it
 //     may still commit later. All are reported as an unknown outcome.
-//   - FoundationDB defaults to no timeout and unlimited retries, so every
-//     transaction gets a timeout and a size limit, with retries disabled.
+//   - FoundationDB defaults to no timeout, so a transaction gets one unless its context ends sooner.
+//   - Each call into the client library wakes its network thread. So an ordinary transaction sets no option, has no
+//     commit unless it writes, and is not canceled after its commit.
 //   - Arguments are validated before they reach the client library. Commit
 //     reports errors with the same codes as other engines.
 //   - FoundationDB throttles by delaying read versions. A transaction with
 //     kv.PriorityBatch that is held back fails early with CodeThrottled.
 //   - A timeout error states whether the cluster was responding to other requests at the time.
 //   - Watches can be lost, so each is backed by polling.
-//   - Only finalizers free the binding's futures, so the adapter limits the number of open transactions, and each
-//     transaction drops its futures when it ends.
+//   - Only finalizers free the binding's futures, so the adapter limits the number of open transactions, resets
+//     a transaction that has failed or holds much data, and collects garbage after many.
 //
 // The adapter deliberately does not use automatic idempotency (which is experimental and does not cover 1031),
 // tenants, tag throttling or the read version cache.

@@ -47,7 +47,7 @@ func (s *Store) admit(ctx, waitCtx context.Context) (*tx, error) {
 		t.Cancel()
 		return nil, err
 	}
-	stop := context.AfterFunc(waitCtx, t.tr.Cancel)
+	stop := context.AfterFunc(waitCtx, t.abort)
 	_, err = t.ReadVersion()
 	if !stop() && err == nil {
 		err = kv.ContextError(waitCtx, "begin")

@@ -55,6 +55,8 @@ type Store struct {
 	admitting chan struct{}
 	responses responses
 	health    healthCache
+	// lastTicket is when the latest granted ticket was requested.
+	lastTicket atomic.Pointer[time.Time]
 
 	// polled has each open *watch as a key.
 	polled       sync.Map

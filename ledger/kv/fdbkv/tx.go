@@ -8,6 +8,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/apple/foundationdb/bindings/go/src/fdb"
@@ -15,22 +16,28 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// tx is one transaction attempt. It is used by one goroutine, but its context may cancel the underlying transaction
+// tx is one transaction attempt. It is used by one goroutine, but its context may abort the underlying transaction
 // at any time.
 type tx struct {
 	s     *Store
 	tr    fdb.Transaction // valid once open has succeeded
 	ctx   context.Context
 	began time.Time
-	stop  func() bool // stops ctx from cancelling tr; nil until tr is valid
-	err   *kv.Error   // the first argument error, returned by Commit
+	stop  func() bool // stops ctx from aborting tr; nil until tr is valid
+	err   error       // the first failed read or invalid argument, returned by Commit
 	wrote bool
 	ended bool
-	// nativeObjects counts the client library objects of this transaction that only the garbage collector frees.
+	// committed is set once Commit has succeeded.
+	committed bool
+	// nativeObjects counts the client library objects of this transaction that only the garbage collector frees, and
+	// nativeBytes the keys and values in them.
 	nativeObjects int64
-	// recent is the earlier read version that the transaction reuses, or 0. With one, open sets ticket.
+	nativeBytes   int
+	// recent is the earlier read version that the transaction reuses, or 0.
 	recent kv.Version
-	ticket *ticket
+
+	// options guards the options of tr, which abort sets and Cancel clears.
+	options sync.Mutex
 }
 
 // snapshot reads without read conflicts.
@@ -53,25 +60,40 @@ func (t *tx) open() *kv.Error {
 		return failure
 	}
 
-	// The binding does not support contexts. Canceling the transaction unblocks its reads.
-	t.stop = context.AfterFunc(t.ctx, tr.Cancel)
+	// The binding does not support contexts.
+	t.stop = context.AfterFunc(t.ctx, t.abort)
 	return nil
 }
 
+// configure sets only what differs from the library's defaults, which for most transactions is nothing.
 func (t *tx) configure() error {
-	// Until it has connected, the client library ignores cancellation and honors only timeouts.
-	timeout, o := t.s.timeout(t.ctx), t.tr.Options()
-	if err := errors.Join(o.SetTimeout(timeout.Milliseconds()), o.SetSizeLimit(t.s.opt.SizeLimit)); err != nil {
-		return err
-	}
+	var errs []error
+	o := t.tr.Options()
 
+	deadline, hasDeadline := t.ctx.Deadline()
+	if endsInTime := hasDeadline && time.Until(deadline) <= t.s.opt.Timeout; !endsInTime {
+		errs = append(errs, o.SetTimeout(t.s.opt.Timeout.Milliseconds()))
+	}
+	if t.s.opt.SizeLimit != kv.MaxTxBytes {
+		errs = append(errs, o.SetSizeLimit(t.s.opt.SizeLimit))
+	}
 	if kv.PriorityOf(t.ctx) == kv.PriorityBatch {
-		return o.SetPriorityBatch()
+		errs = append(errs, o.SetPriorityBatch())
 	}
 	if t.recent != 0 {
-		return t.readAt(t.recent, timeout)
+		t.tr.SetReadVersion(int64(t.recent))
 	}
-	return nil
+	return errors.Join(errs...)
+}
+
+// abort unblocks the transaction's reads and its commit. Any goroutine may call it.
+func (t *tx) abort() {
+	t.options.Lock()
+	defer t.options.Unlock()
+
+	// Until it has connected, the client library ignores cancellation and honors only timeouts.
+	_ = t.tr.Options().SetTimeout(1) // the value is valid
+	t.tr.Cancel()
 }
 
 // isSystemKey reports whether k is reserved for the system.
@@ -151,18 +173,25 @@ func (v *value) Wait() ([]byte, bool, error) {
 		return nil, false, v.t.readError("get", err)
 	}
 	v.t.s.responses.record()
+	v.t.nativeBytes += len(b)
 	return b, b != nil, nil
 }
 
-// readError converts a read error to a *kv.Error. If the context is done, it reports that instead of err, because err
-// is then only the resulting cancellation.
+// readError converts a read error to a *kv.Error, and records it for Commit. If the context is done, it reports that
+// instead of err, because err is then only the resulting cancellation.
 func (t *tx) readError(op string, err error) error {
 	if t.ctx.Err() != nil {
-		return t.s.responses.explain(kv.ContextError(t.ctx, op), t.began)
+		err = kv.ContextError(t.ctx, op)
+	} else {
+		err = wrap(op, err)
+		t.s.count(err, false)
 	}
-	err = wrap(op, err)
-	t.s.count(err, false)
-	return t.s.responses.explain(err, t.began)
+
+	err = t.s.responses.explain(err, t.began)
+	if t.err == nil {
+		t.err = err
+	}
+	return err
 }
 
 func (t *tx) Get(k []byte) kv.Value {
@@ -205,6 +234,7 @@ func (r *rows) Wait() ([]kv.KeyValue, bool, error) {
 	r.out = make([]kv.KeyValue, len(got))
 	for i, kvp := range got {
 		r.out[i] = kv.KeyValue{Key: kvp.Key, Value: kvp.Value}
+		r.t.nativeBytes += len(kvp.Key) + len(kvp.Value)
 	}
 	return r.out, r.limit > 0 && len(got) == r.limit, nil
 }
@@ -249,6 +279,7 @@ func (t *tx) checkWrite(op string, k, v []byte) bool {
 		return false
 	}
 	t.wrote = true
+	t.nativeBytes += len(k) + len(v)
 	return true
 }
 
@@ -334,84 +365,4 @@ func (t *tx) ReadVersion() (kv.Version, error) {
 	}
 	t.s.responses.record()
 	return kv.Version(v), nil
-}
-
-// Commit implements kv.Tx. If ctx is done during the call, the outcome is unknown, because the cancellation may come
-// too late to stop the commit.
-func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
-	if t.ended {
-		return kv.Stamp{}, &kv.Error{Code: kv.CodeUsedTx, Op: "commit"}
-	}
-	defer t.Cancel()
-	if t.err != nil {
-		return kv.Stamp{}, t.err
-	}
-	if ctx.Err() != nil { // fail before sending the commit
-		return kv.Stamp{}, kv.ContextError(ctx, "commit")
-	}
-	if isUnused := t.stop == nil; isUnused {
-		return kv.Stamp{}, nil
-	}
-	var stamp fdb.FutureKey
-	if t.wrote {
-		stamp = t.tr.GetVersionstamp()
-	}
-	stop := context.AfterFunc(ctx, t.tr.Cancel)
-	err := t.tr.Commit().Get()
-	stop()
-	var versionstamp fdb.Key
-	switch {
-	case err != nil && ctx.Err() != nil:
-		err = kv.ContextError(ctx, "commit")
-	case err != nil:
-		err = wrap("commit", err)
-	case stamp != nil:
-		versionstamp, err = stampOf(stamp)
-	}
-	if err != nil {
-		t.s.count(err, true)
-		return kv.Stamp{}, t.s.responses.explain(err, t.began)
-	}
-	if stamp == nil {
-		return kv.Stamp{}, nil
-	}
-	t.s.commits.Add(1)
-	t.s.responses.record()
-	var out kv.Stamp
-	copy(out[:10], versionstamp)
-	t.ticket.wait(ctx)
-	return out, nil
-}
-
-// noCommitVersion is FoundationDB's error for the stamp of a transaction that turned out to write nothing, for example
-// because it only cleared an empty range.
-const noCommitVersion = 2021
-
-// stampOf returns the stamp of a successful commit. If a cancellation or timeout has made the stamp unavailable,
-// stampOf reports an unknown outcome. It cannot return a zero stamp instead, because that would mean that nothing was
-// written.
-func stampOf(f fdb.FutureKey) (fdb.Key, error) {
-	versionstamp, err := f.Get()
-	if err == nil || errors.Is(err, fdb.Error{Code: noCommitVersion}) {
-		return versionstamp, nil
-	}
-	return nil, &kv.Error{Code: kv.CodeCommitUnknown, Op: "commit", Detail: "the stamp is unavailable", Cause: err}
-}
-
-func (t *tx) Cancel() {
-	if t.ended {
-		return
-	}
-	t.ended = true
-	defer func() { <-t.s.slots }()
-	if isUnused := t.stop == nil; isUnused {
-		return
-	}
-
-	t.stop()
-	t.tr.Cancel()
-	t.ticket.cancel()
-	// The library's object lives until it is garbage collected, so free its contents now.
-	t.tr.Reset()
-	t.s.collect(t.nativeObjects + 4) // 4 more objects: the transaction and its read version, commit and stamp futures
 }
