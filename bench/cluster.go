@@ -22,16 +22,17 @@ type Cluster interface {
 
 // StoreCost is the work that a run caused in FoundationDB.
 type StoreCost struct {
-	// Orders is the number of accepted reserves, carts or metered calls, including those of the warm-up.
-	Orders uint64 `json:"orders"`
-	// PerOrder is the work per order, excluding idle work. It is measured from the start of the load until every
+	// Tasks is the number of tasks, such as checkouts or metered calls, including those of the warm-up. A checkout counts
+	// even if its shopper only looks.
+	Tasks uint64 `json:"tasks"`
+	// PerTask is the work per task, excluding idle work. It is measured from the start of the load until every
 	// background scanner has made another pass.
-	PerOrder fdbserver.Usage `json:"per_order"`
+	PerTask fdbserver.Usage `json:"per_task"`
 	// Idle is the work per second before the load, including FoundationDB's own housekeeping.
 	Idle fdbserver.Usage `json:"idle_per_second"`
-	// NodeMicros is the CPU time of all nodes per order in microseconds, measured like PerOrder. It is 0 unless
+	// NodeMicros is the CPU time of all nodes per task in microseconds, measured like PerTask. It is 0 unless
 	// Config.Nodes is set.
-	NodeMicros float64 `json:"node_cpu_micros_per_order,omitempty"`
+	NodeMicros float64 `json:"node_cpu_micros_per_task,omitempty"`
 }
 
 const (
@@ -65,10 +66,10 @@ func (b *Bench) readUsage(ctx context.Context, stage string, wait time.Duration)
 }
 
 // startMeter measures the idle cluster and returns a function to call after the load. That function returns the
-// load's cost, or nil if the round is not metered or had no orders.
-func (b *Bench) startMeter(ctx context.Context, w workload) (func(*tally) (*StoreCost, error), error) {
+// load's cost, or nil if the round is not metered or had no tasks.
+func (b *Bench) startMeter(ctx context.Context, w workload) (func(tasks uint64) (*StoreCost, error), error) {
 	if !b.metered {
-		return func(*tally) (*StoreCost, error) { return nil, nil }, nil
+		return func(uint64) (*StoreCost, error) { return nil, nil }, nil
 	}
 	settle := settleTime
 	if len(w.budgets()) > 1 {
@@ -85,19 +86,17 @@ func (b *Bench) startMeter(ctx context.Context, w workload) (func(*tally) (*Stor
 	idleSeconds := loadStart.at.Sub(idleStart.at).Seconds()
 	idleCores := (loadStart.nodeSeconds - idleStart.nodeSeconds) / idleSeconds
 	cost := &StoreCost{Idle: loadStart.Sub(idleStart.Usage).Scale(1 / idleSeconds)}
-	return func(t *tally) (*StoreCost, error) {
-		for _, budget := range t.budgets {
-			cost.Orders += budget.granted
-		}
+	return func(tasks uint64) (*StoreCost, error) {
+		cost.Tasks = tasks
 		end, err := b.readUsage(ctx, "wait for background work", scannerPeriod+settleTime)
-		if err != nil || cost.Orders == 0 {
+		if err != nil || cost.Tasks == 0 {
 			return nil, err
 		}
 		seconds := end.at.Sub(loadStart.at).Seconds()
 		idle := cost.Idle.Scale(seconds)
-		cost.PerOrder = end.Sub(loadStart.Usage).Sub(idle).Scale(1 / float64(cost.Orders))
+		cost.PerTask = end.Sub(loadStart.Usage).Sub(idle).Scale(1 / float64(cost.Tasks))
 		nodeSeconds := max(0, end.nodeSeconds-loadStart.nodeSeconds-idleCores*seconds)
-		cost.NodeMicros = 1e6 * nodeSeconds / float64(cost.Orders)
+		cost.NodeMicros = 1e6 * nodeSeconds / float64(cost.Tasks)
 		return cost, nil
 	}, nil
 }
@@ -126,19 +125,19 @@ func (c *StoreCost) rows() []tableRow {
 	if c == nil {
 		return nil
 	}
-	o, idle := c.PerOrder, c.Idle
+	o, idle := c.PerTask, c.Idle
 	rows := []tableRow{
-		{"FoundationDB reads per order", fmt.Sprintf("%.2f, returning %.2f keys and %.0f bytes", o.Reads, o.KeysRead, o.BytesRead)},
-		{"FoundationDB writes per order", fmt.Sprintf("%.2f, of %.0f bytes in all", o.Writes, o.BytesWritten)},
-		{"FoundationDB commits per order", fmt.Sprintf("%.3f, and %.3f read versions", o.Commits, o.ReadVersions)},
+		{"FoundationDB reads per task", fmt.Sprintf("%.2f, returning %.2f keys and %.0f bytes", o.Reads, o.KeysRead, o.BytesRead)},
+		{"FoundationDB writes per task", fmt.Sprintf("%.2f, of %.0f bytes in all", o.Writes, o.BytesWritten)},
+		{"FoundationDB commits per task", fmt.Sprintf("%.3f, and %.3f read versions", o.Commits, o.ReadVersions)},
 		{"FoundationDB idle, per second", fmt.Sprintf("%.0f reads, %.0f writes, %.0f read versions", idle.Reads, idle.Writes, idle.ReadVersions)},
 	}
 	if idle.CPUSeconds > 0 || o.CPUSeconds > 0 {
 		cpu := fmt.Sprintf("%.0f µs, beyond %.3f cores when idle", 1e6*o.CPUSeconds, idle.CPUSeconds)
-		rows = append(rows, tableRow{"CPU time of FoundationDB per order", cpu})
+		rows = append(rows, tableRow{"CPU time of FoundationDB per task", cpu})
 	}
 	if c.NodeMicros > 0 {
-		rows = append(rows, tableRow{"CPU time of the nodes per order", fmt.Sprintf("%.0f µs", c.NodeMicros)})
+		rows = append(rows, tableRow{"CPU time of the nodes per task", fmt.Sprintf("%.0f µs", c.NodeMicros)})
 	}
 	return rows
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -53,7 +54,7 @@ func (c *fakeCluster) add(reads, writes float64) {
 	c.work.Writes += writes
 }
 
-// The cost per order includes work that follows the load, and excludes the idle rate and earlier work.
+// The cost per task includes work that follows the load, and excludes the idle rate and earlier work.
 func TestStoreCost(t *testing.T) {
 	cfg := testConfig(t, "spread", "executor")
 	cfg.Nodes = 3
@@ -75,11 +76,11 @@ func TestStoreCost(t *testing.T) {
 			t.Fatal(err)
 		}
 		near := func(a, b float64) bool { return math.Abs(a-b) < 1e-6 }
-		if c := r.Store; c.Orders != 200 || !near(c.PerOrder.Reads, 3) || !near(c.PerOrder.Writes, 3.5) || !near(c.Idle.Reads, 7) || c.Idle.Writes != 0 {
-			t.Errorf("cost %+v, want 200 orders of 3 reads and 3.5 writes, and 7 idle reads per second", c)
+		if c := r.Store; c.Tasks != 200 || !near(c.PerTask.Reads, 3) || !near(c.PerTask.Writes, 3.5) || !near(c.Idle.Reads, 7) || c.Idle.Writes != 0 {
+			t.Errorf("cost %+v, want 200 tasks of 3 reads and 3.5 writes, and 7 idle reads per second", c)
 		}
 		if !near(r.Store.NodeMicros, 3000) {
-			t.Errorf("the nodes took %v µs per order, want 3000", r.Store.NodeMicros)
+			t.Errorf("the nodes took %v µs per task, want 3000", r.Store.NodeMicros)
 		}
 		if cpu := "6000 µs, beyond 0.014 cores when idle"; !strings.Contains(fmt.Sprint(r.Summary()), cpu) {
 			t.Errorf("FoundationDB's CPU time of %s is missing from:\n%s", cpu, r.Summary())
@@ -90,9 +91,41 @@ func TestStoreCost(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, text := range []string{report.String(), fmt.Sprint(r.Summary())} {
-			if !strings.Contains(text, "FoundationDB writes per order") || !strings.Contains(text, "3.50, of 0 bytes") {
-				t.Errorf("the writes per order are missing from:\n%s", text)
+			if !strings.Contains(text, "FoundationDB writes per task") || !strings.Contains(text, "3.50, of 0 bytes") {
+				t.Errorf("the writes per task are missing from:\n%s", text)
 			}
+		}
+	})
+}
+
+// Of ten checkouts only six hold a cart, so a cost per accepted hold would be 1.67 times too high.
+func TestStoreCostCountsEveryTask(t *testing.T) {
+	cfg := testConfig(t, "spread", "executor")
+	synctest.Test(t, func(t *testing.T) {
+		cluster := &fakeCluster{start: time.Now()}
+		var calls atomic.Int64
+		target := &fake{do: func(cmds []ledger.Command) []Reply {
+			time.Sleep(time.Millisecond)
+			cluster.add(0, 3)
+
+			replies := make([]Reply, len(cmds))
+			if holds := calls.Add(1)%10 < 6; !holds {
+				replies[0].Code = ledger.InsufficientBudget
+			}
+			return replies
+		}}
+		w, err := newWorkload(cfg, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		b := &Bench{cfg: cfg, deps: Deps{Cluster: cluster}, target: target, metered: true}
+		r, err := b.measure(t.Context(), unchecked{w})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c := r.Store; c.Tasks != 200 || r.Tasks != 200 || math.Abs(c.PerTask.Writes-3) > 1e-6 {
+			t.Errorf("%d tasks cost %+v, want 200 tasks of 3 writes", r.Tasks, c)
 		}
 	})
 }

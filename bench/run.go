@@ -183,7 +183,7 @@ func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("counters of %s: %w", b.cfg.Target, err)
 	}
-	cost, err := stopMeter(&rec.tally)
+	cost, err := stopMeter(r.tasksEnded.Load())
 	if err != nil {
 		return nil, err
 	}

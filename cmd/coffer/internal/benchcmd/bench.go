@@ -127,7 +127,7 @@ minute longer, and prints its results even if a check fails.
 
 --store fdb and --distance start a private FoundationDB cluster from the installed fdbserver,
 behind a delaying proxy. The results then include FoundationDB's reads, writes, bytes and CPU
-time per order, and with --nodes the nodes' CPU time. To include background work in them, the
+time per task, and with --nodes the nodes' CPU time. To include background work in them, the
 run takes about half a minute longer.
 
 Examples:
