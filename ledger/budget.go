@@ -146,6 +146,9 @@ type Budget struct {
 	// BecameCard is set for a wallet that had a history of its own when it got its first code.
 	// Any other wallet with a code counts as a gift card from its creation.
 	BecameCard *CardStart
+	// Codeless is set for a wallet that has never had a code, and so is no gift card. Wallets that were created before
+	// format 11 never have it.
+	Codeless bool
 	// Definition is the canonical form of the Create command, kept to make Create idempotent.
 	Definition []byte
 }

@@ -53,7 +53,7 @@
 // # Batches
 //
 // Each bucket has a queue, and only one batch at a time decides on a bucket. Each tenant has a scheduler, which starts its
-// lanes: goroutines that run one batch after another. Four rules form the batches:
+// lanes: goroutines that run one batch after another. Five rules form the batches:
 //
 //  1. A tenant's lane takes whatever waits, for any bucket or wallet, up to a bound in commands and bytes. A lone
 //     caller is served at once, and batches grow with the load. A cart brings along its wallets, and its campaigns on
@@ -64,6 +64,8 @@
 //     orders, and budgets that the store finds contended or scarce. Lanes pass that budget by, and never wait for it.
 //  4. At a distance, a lane waits up to one round trip for callers that send again as soon as they have a reply. They
 //     would otherwise just miss it (see gather.go).
+//  5. With a remote store that is near, the batches of a large crowd of shoppers begin at least 20 ms apart, so that their
+//     commands share transactions (see spacing.go).
 //
 // A route is only a hint. The store returns a misrouted command, as after a reshard, and its chain moves to the correct
 // queue. If two nodes serve the same bucket, they are slow but still correct, because the transaction detects conflicts.

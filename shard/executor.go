@@ -37,6 +37,8 @@ type Executor struct {
 	peerQueues map[string]*peerQueue // keyed by node name
 	// returningCallers keeps the returnTracker of each idle tenant, which has no scheduler to hold it.
 	returningCallers capped.Map[string, returnTracker]
+	// spacedBatches has the time at which the last batch of each tenant's crowd began.
+	spacedBatches capped.Map[string, time.Time]
 
 	draining  atomic.Bool
 	idle      chan struct{} // closed when draining and nothing is pending

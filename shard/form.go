@@ -39,6 +39,7 @@ func (s *scheduler) form(owner *budgetQueues) *batch {
 
 	// What this batch has left may be worth another lane.
 	s.forming = false
+	s.spacing.hurried = false
 	s.schedule()
 	return b
 }

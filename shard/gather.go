@@ -123,19 +123,21 @@ func (r *returnTracker) remaining() time.Duration {
 
 // wait blocks until r.remaining() reaches zero. It unlocks mu while it waits.
 func (r *returnTracker) wait(mu *sync.Mutex) {
-	d := r.remaining()
-	if d <= 0 {
-		return
+	if d := r.remaining(); d > 0 {
+		sleepUnlocked(mu, &r.timer, d)
 	}
+}
 
+// sleepUnlocked unlocks mu for the time d. Meanwhile, others who hold mu may reset the timer in shared.
+func sleepUnlocked(mu *sync.Mutex, shared **time.Timer, d time.Duration) {
 	timer := time.NewTimer(d)
-	r.timer = timer
+	*shared = timer
 
 	mu.Unlock()
 	<-timer.C
 	mu.Lock()
 
-	r.timer = nil
+	*shared = nil
 	timer.Stop()
 }
 

@@ -45,7 +45,9 @@ type scheduler struct {
 	forming  bool // one of them has not taken its commands yet
 	removed  bool // the scheduler is no longer in Executor.schedulers
 
-	returningCallers returnTracker // decides whether a lane waits for more commands
+	// These decide whether a lane waits for more commands.
+	returningCallers returnTracker
+	spacing          spacing
 }
 
 // schedulerOf returns the scheduler of a tenant, or nil if the tenant is idle.
@@ -120,6 +122,7 @@ func (s *scheduler) runBatch(owner *budgetQueues) (more bool) {
 	runtime.Gosched()
 	if owner == nil {
 		s.gather()
+		s.space()
 	}
 
 	s.e.limiter.acquire(s.tenant)

@@ -73,6 +73,7 @@ func (e *Executor) enqueue(c *chain) (*scheduler, error) {
 
 	s.list(q)
 	s.returningCallers.arrive(len(c.ready()))
+	s.spacing.arrive(t.cmd.Op)
 	return s, nil
 }
 

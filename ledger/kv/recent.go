@@ -65,7 +65,7 @@ func (t validatedTx) Commit(ctx context.Context) (Stamp, error) {
 // ReadAt is like [Read], but its first attempt may read at the given version, if that is not 0. Such reads are not
 // validated, so they may miss later commits. The result stale reports whether the data was read at that version.
 func ReadAt(ctx context.Context, s Store, opt Options, version Version, fn func(Reader) error) (stale bool, err error) {
-	opt.Recent, opt.unvalidated = version, true
+	opt.Recent, opt.Unvalidated = version, true
 	_, err = Transact(ctx, s, opt, func(tx Tx, a Attempt) error {
 		stale = a.Stale
 		return fn(tx.Snapshot())

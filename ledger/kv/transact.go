@@ -21,10 +21,10 @@ type Options struct {
 	// saves a round trip on a remote engine. The transaction remains strictly serializable: that attempt succeeds only
 	// if its commit confirms that nothing it read, even through Snapshot, has changed since. Retries use a new version.
 	Recent Version
+	// Unvalidated leaves out that confirmation, so the transaction may miss commits after Recent.
+	Unvalidated bool
 	// Observer, if not nil, is told about each attempt.
 	Observer Observer
-
-	unvalidated bool // set by ReadAt: do not confirm that reads at Recent are still current
 }
 
 // DefaultOptions returns the values used for zero Options fields.
@@ -128,7 +128,7 @@ func attempt(ctx context.Context, s Store, opt Options, a Attempt, fn func(Tx, A
 
 	a.Stale = answer.accepted
 	stale := answer.accepted && !answer.upgraded
-	if stale && !opt.unvalidated {
+	if stale && !opt.Unvalidated {
 		tx = validatedTx{tx}
 	}
 	if err := fn(tx, a); err != nil {

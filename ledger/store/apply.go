@@ -52,6 +52,9 @@ func (s *Store) apply(ctx context.Context, w *workload) ([]Applied, error) {
 	}
 
 	s.hints.carts.remember(t.orders)
+	if s.hints.remote() {
+		s.hints.crowds.record(t.census)
+	}
 	t.countCodeResults()
 
 	for i := range t.results {
@@ -77,6 +80,7 @@ type transaction struct {
 	results   []Applied
 	codeSteps []ledger.Reply
 	orders    []*rows.Order
+	census    batchCensus
 }
 
 // attempt loads, decides and flushes the commands. Its caller commits tx.
@@ -143,6 +147,7 @@ func (t *transaction) record(b *batch, writes attemptWrites, results []Applied) 
 	t.results = results
 	t.codeSteps = b.codeSteps
 	t.orders = b.rows.Orders()
+	t.census = b.census
 }
 
 // countCodeResults adds the commands and steps that had a code to [Store.CodeResults].

@@ -50,6 +50,8 @@ type batch struct {
 	rerouted map[ledger.OrderKey]*Applied
 	// codeSteps holds the replies to cart steps that had a code, for [Store.CodeResults].
 	codeSteps []ledger.Reply
+	// census counts holds and payments, for [Store.Crowd].
+	census batchCensus
 	// demand holds the rows for the orders that a region's share could not pay for.
 	demand []kv.KeyValue
 	// applying is set while a decision is being applied. A failure during that time must abort the attempt.
@@ -58,6 +60,8 @@ type batch struct {
 	owesGrant bool
 	// continuing is set after a decision with [ledger.Decision.Continues], until its command ends.
 	continuing bool
+	// issuesCard is set if the batch gives its wallet a code.
+	issuesCard bool
 	// dryRun is set for previews, which write nothing and need no approval.
 	dryRun bool
 	// only, if not nil, makes a dry run stop at the first step in any other budget.

@@ -329,6 +329,7 @@ func (b *batch) write(c *ledger.Command, target *benefitRows, d *ledger.Decision
 	if d.Entry != nil {
 		before := target.reservation.Value.Attempt(d.Attempt.Number)
 		target.bucket.Value.CountHeld(before, d.Attempt)
+		b.census.count(c.Key, before, d, b.now)
 	}
 	if d.RefusesWork(c) {
 		b.books.AlertRefusal(target.bucket)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // runBudget decides and applies a command on a budget itself, such as one that creates or funds it.
@@ -171,6 +172,9 @@ func (b *batch) writeBudget(c *ledger.Command, v *ledger.BudgetView, d *ledger.B
 func (b *batch) applyBudget(c *ledger.Command, d *ledger.BudgetDecision) error {
 	tenant, actor := c.Budget.Tenant, c.By.Person
 
+	if createsWallet := c.Op == ledger.OpCreate && c.Kind == ledger.KindWallet && d.Budget != nil; createsWallet {
+		d.Budget.Codeless = !b.issuesCard && b.s.db.KnownFormat() >= schema.Format11
+	}
 	if err := b.books.ApplyBudget(c.Op, d, actor); err != nil {
 		return err
 	}

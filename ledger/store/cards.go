@@ -212,6 +212,7 @@ func (s *Store) issueCard(
 	wrote := false
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		b := s.newBatch(tx, s.db.Now())
+		b.issuesCard = true
 		b.books.PrefetchAll(req.Wallet)
 		if err := b.load(nil, cmds); err != nil {
 			return err

@@ -56,10 +56,18 @@ func (v *CartView) Close() {
 // Expect announces the campaigns of the next hold. A hold with any other campaign gets an exact trial.
 func (v *CartView) Expect(recalled Recalled) { v.recalled = recalled }
 
+// run runs a transaction of the view. In a crowd it needs no read version, and may miss the last tenth of a second on other nodes.
+func (v *CartView) run(ctx context.Context, tenant string, fn func(kv.Tx, kv.Attempt) error) error {
+	if v.s.Crowd(tenant) > 0 {
+		return v.s.db.RunView(ctx, fn)
+	}
+	return v.s.db.Run(ctx, fn)
+}
+
 // CustomerWallet is like [views.Views.CustomerWallet]. It also reads the shopper's counters in the expected campaigns.
 func (v *CartView) CustomerWallet(ctx context.Context, tenant, customer, currency string) (wallet *views.Budget, err error) {
 	var rejection error
-	err = v.s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+	err = v.run(ctx, tenant, func(tx kv.Tx, _ kv.Attempt) error {
 		v.trial.end()
 		t := v.s.beginQuickTrial(tx)
 		v.trial = t
@@ -107,7 +115,7 @@ func (v *CartView) TryHold(ctx context.Context, hold ledger.Command) (reply ledg
 		}
 	}
 
-	err := v.s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
+	err := v.run(ctx, hold.Key.Tenant, func(tx kv.Tx, _ kv.Attempt) (err error) {
 		if plain != nil && v.passesQuickly(tx, plain) {
 			reply = ledger.Reply{Result: wholeResult(&hold)}
 			return nil

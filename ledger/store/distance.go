@@ -39,7 +39,8 @@ type hints struct {
 	// probed is set once a dry run has tried to measure it.
 	probed atomic.Bool
 
-	carts openCarts
+	carts  openCarts
+	crowds crowds
 
 	mu      sync.Mutex
 	budgets capped.Map[ledger.BudgetID, hint]

@@ -41,17 +41,22 @@ func (a *audit) checkCodeCounters(ctx context.Context, wanted func(*coupon.Code)
 	return err
 }
 
-// visitCode checks that a code's budget exists and that its customer claimed no other code with the same claim key.
+// visitCode checks that a code's budget exists and knows of it, and that its customer claimed no other code with the same claim key.
 func (a *audit) visitCode(r kv.Reader, c *coupon.Code, f *findings) error {
 	var claims kv.Rows
 	if b := c.Budget; c.Claim.Key != "" {
 		claims = r.Range(schema.CodesByHolder.Prefix(a.s.keys, b.Tenant, c.Holder, b.Funder, b.Key, c.Claim.Key).All(), kv.RangeOptions{Limit: 2})
 	}
 	if budget := a.s.keys.Budget(c.Budget); f.firstVisit(budget) {
-		if _, ok, err := r.Get(budget).Wait(); err != nil {
+		raw, ok, err := r.Get(budget).Wait()
+		if err != nil {
 			return err
-		} else if !ok {
+		}
+
+		if !ok {
 			f.add(checkParentExists, "%s belongs to budget %s, which does not exist", describe(schema.Codes, c), c.Budget)
+		} else if b, err := schema.DecodeBudget(c.Budget, raw); err == nil && b.Codeless {
+			f.add(checkCodes, "%s belongs to wallet %s, whose row says that it has no code", describe(schema.Codes, c), c.Budget)
 		}
 	}
 	if c.Successor != "" {

@@ -13,6 +13,9 @@ import (
 // interval, so even an idle node has a usable version, and well below kv.MaxTxAge.
 const maxRecentAge = 2 * time.Second
 
+// maxViewAge is the same for [DB.RunView].
+const maxViewAge = 100 * time.Millisecond
+
 // lastCommit is the latest commit of this process.
 type lastCommit struct {
 	mu      sync.Mutex
@@ -31,11 +34,11 @@ func (l *lastCommit) observe(v kv.Version) {
 	}
 }
 
-// recent returns the version of the latest commit, or 0 if it is too old.
-func (l *lastCommit) recent() kv.Version {
+// recent returns the version of the latest commit, or 0 if it is older than maxAge.
+func (l *lastCommit) recent(maxAge time.Duration) kv.Version {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if time.Since(l.at) > maxRecentAge {
+	if time.Since(l.at) > maxAge {
 		return 0
 	}
 	return l.version
@@ -44,7 +47,18 @@ func (l *lastCommit) recent() kv.Version {
 // RunRecent is like Run but may start from the version of this process's latest commit, which saves a round trip; see
 // kv.Options.Recent. Use it for transactions that usually write, and whose rows other nodes rarely change.
 func (s *DB) RunRecent(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
-	_, err := s.run(ctx, s.last.recent(), fn)
+	_, err := s.run(ctx, s.last.recent(maxRecentAge), fn)
+	return err
+}
+
+// RunView is like Run but may read at the version of this process's latest commit, if that is at most a tenth of a second
+// old. It then saves a round trip, and can miss what other processes have committed since. Use it only for answers that
+// promise nothing.
+func (s *DB) RunView(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
+	opt := s.Tx
+	opt.Recent, opt.Unvalidated = s.last.recent(maxViewAge), true
+
+	_, err := kv.Transact(ctx, s.KV, opt, fn)
 	return err
 }
 
@@ -52,7 +66,7 @@ func (s *DB) RunRecent(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) er
 // miss other processes' commits of the last few seconds. Use it only for hints. stale reports whether it reused the
 // version.
 func (s *DB) ReadStale(ctx context.Context, fn func(kv.Reader) error) (stale bool, err error) {
-	if stale, err = kv.ReadAt(ctx, s.KV, s.Tx, s.last.recent(), fn); err != nil {
+	if stale, err = kv.ReadAt(ctx, s.KV, s.Tx, s.last.recent(maxRecentAge), fn); err != nil {
 		return false, Rejection(err)
 	}
 	return stale, nil
@@ -61,7 +75,7 @@ func (s *DB) ReadStale(ctx context.Context, fn func(kv.Reader) error) (stale boo
 // TransactRecent is like Transact but, like RunRecent, may start from the version of this process's latest commit. If
 // ctx comes from [WithFollowUp], TransactRecent stores the version of its own commit in ctx.
 func (s *DB) TransactRecent(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
-	committed, err := s.run(ctx, s.last.recent(), s.fence(ctx, fn))
+	committed, err := s.run(ctx, s.last.recent(maxRecentAge), s.fence(ctx, fn))
 	followUpVersion(ctx).Store(uint64(committed))
 	if err != nil {
 		return Rejection(err)

@@ -39,8 +39,11 @@ const (
 	budgetBilling  // format 10
 )
 
-// budgetBecameCard is the tag of Budget.BecameCard (format 6).
-const budgetBecameCard tag = 10
+// Tags of a budget alone.
+const (
+	budgetBecameCard tag = iota + 10 // format 6
+	budgetCodeless                   // format 11
+)
 
 func (e *enc) alert(t tag, p *ledger.Policy) {
 	e.tagged(t, p.AlertBelow != 0, func() { e.svarint(p.AlertBelow) })
@@ -276,6 +279,7 @@ func EncodeBudget(b *ledger.Budget) []byte {
 		e.uvarint(b.BecameCard.Seq)
 		e.balances(&b.BecameCard.Balances)
 	})
+	e.mark(budgetCodeless, b.Codeless)
 	return e
 }
 
@@ -322,6 +326,7 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 	d.tagged(budgetBecameCard, func() {
 		b.BecameCard = &ledger.CardStart{Time: d.time(), Seq: d.uvarint(), Balances: d.balances()}
 	})
+	b.Codeless = d.mark(budgetCodeless)
 	return b, d.end()
 }
 

@@ -33,9 +33,18 @@ func (s *Views) CustomerWallet(ctx context.Context, tenant, customer, currency s
 // ReadCustomerWallet is like CustomerWallet within a transaction.
 func (s *Views) ReadCustomerWallet(r kv.Reader, rows WalletRows, tenant, customer, currency string) (*Budget, error) {
 	fits := func(w *Budget) bool { return currency == "" || w.Currency == currency }
-	linksRead := mayRead(r, func() kv.Rows { return r.Range(s.keys.GoodwillWallets(tenant, customer), kv.RangeOptions{}) })
+	id := ledger.ParseBudget(tenant, customer)
 
-	first, noWallet := s.ownWallet(r, rows, ledger.ParseBudget(tenant, customer), customer)
+	waits := kv.IsSynchronous(r) || s.SparesReads != nil && s.SparesReads(tenant)
+	linksRead := mayRead(waits, func() kv.Rows { return r.Range(s.keys.GoodwillWallets(tenant, customer), kv.RangeOptions{}) })
+	codesRead := mayRead(waits, func() kv.Rows {
+		return r.Range(s.keys.CodesOf(id, coupon.GiftCard).All(), kv.RangeOptions{Limit: maxCardCodes})
+	})
+
+	first, noWallet := s.currentWallet(r, rows, id)
+	if noWallet == nil {
+		first, noWallet = s.ownWallet(r, first, codesRead, customer)
+	}
 	if noWallet == nil && fits(first) || noWallet != nil && !NamesNoWallet(noWallet) {
 		return first, noWallet
 	}
@@ -69,9 +78,9 @@ type possibleRead struct {
 	issue  func() kv.Rows
 }
 
-// mayRead issues a read at once if that can save a round trip, and otherwise when it is awaited.
-func mayRead(r kv.Reader, issue func() kv.Rows) possibleRead {
-	if kv.IsSynchronous(r) {
+// mayRead issues a read at once, which can save a round trip, or waits until it is needed.
+func mayRead(waits bool, issue func() kv.Rows) possibleRead {
+	if waits {
 		return possibleRead{issue: issue}
 	}
 	return possibleRead{issued: issue()}
@@ -103,22 +112,16 @@ func NamesNoWallet(err error) bool {
 
 // ownWallet returns the wallet that has a customer's name, unless it is somebody else's gift card. A shop numbers both its
 // cards and its customers, and customer 17 must not spend card 17 without its code.
-func (s *Views) ownWallet(r kv.Reader, rows WalletRows, id ledger.BudgetID, customer string) (*Budget, error) {
-	codesRead := mayRead(r, func() kv.Rows {
-		return r.Range(s.keys.CodesOf(id, coupon.GiftCard).All(), kv.RangeOptions{Limit: maxCardCodes})
-	})
-
-	wallet, err := s.currentWallet(r, rows, id)
-	if err != nil {
-		return nil, err
+func (s *Views) ownWallet(r kv.Reader, wallet *Budget, codesRead possibleRead, customer string) (*Budget, error) {
+	if beganAsWallet := wallet.Codeless || wallet.BecameCard != nil; beganAsWallet {
+		return wallet, nil
 	}
+
 	entries, _, err := codesRead.wait()
 	if err != nil {
 		return nil, err
 	}
-
-	beganAsCard := len(entries) > 0 && wallet.BecameCard == nil
-	if !beganAsCard {
+	if len(entries) == 0 {
 		return wallet, nil
 	}
 
@@ -129,7 +132,7 @@ func (s *Views) ownWallet(r kv.Reader, rows WalletRows, id ledger.BudgetID, cust
 
 	namesCustomer := func(c coupon.Code) bool { return c.Holder == customer && c.State != coupon.Revoked }
 	if !slices.ContainsFunc(codes, namesCustomer) {
-		return nil, &ledger.Rejection{Code: ledger.BudgetNotFound, Field: "wallet", Value: id.String(), Message: "is a gift card, and no store credit"}
+		return nil, &ledger.Rejection{Code: ledger.BudgetNotFound, Field: "wallet", Value: wallet.ID.String(), Message: "is a gift card, and no store credit"}
 	}
 	return wallet, nil
 }

@@ -16,6 +16,10 @@ import (
 
 // Views serves the store's read queries. It is safe for concurrent use.
 type Views struct {
+	// SparesReads, if not nil, reports whether a further round trip now costs a tenant less than a read that may not be
+	// needed. Set it before the first call.
+	SparesReads func(tenant string) bool
+
 	db    *db.DB
 	keys  *schema.Keys
 	calls *calls.Calls

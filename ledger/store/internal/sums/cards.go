@@ -25,28 +25,38 @@ func IsCardAt(start *ledger.CardStart, seq uint64, at time.Time) bool {
 	return seq > start.Seq || seq == start.Seq && !at.Before(start.Time)
 }
 
-// StartCards records the start as a gift card of each wallet that has got its first code in tx. newCodes holds the number
-// of codes that tx has written for each. It must follow the transaction's other writes to those wallets.
+// StartCards updates the row of each wallet that has got its first code in tx. newCodes holds the number of codes that tx
+// has written for each. It must follow the transaction's other writes to those wallets.
 func StartCards(tx kv.Tx, d *db.DB, now time.Time, newCodes map[ledger.BudgetID]int) error {
 	if len(newCodes) == 0 {
 		return nil
 	}
 	s := New(d, nil)
-	started, err := db.Gather(tx, slices.Collect(maps.Keys(newCodes)), func(r kv.Reader, id ledger.BudgetID) (*ledger.Budget, error) {
+	changed, err := db.Gather(tx, slices.Collect(maps.Keys(newCodes)), func(r kv.Reader, id ledger.BudgetID) (*ledger.Budget, error) {
 		return s.readCardStart(r, id, newCodes[id], now)
 	})
-	started = slices.DeleteFunc(started, func(b *ledger.Budget) bool { return b == nil })
-	if err != nil || len(started) == 0 {
+	if err != nil {
 		return err
 	}
 
-	for _, b := range started {
+	var started []*ledger.Budget
+	for _, b := range changed {
+		if b == nil {
+			continue
+		}
+
 		tx.Set(s.keys.Budget(b.ID), schema.EncodeBudget(b))
+		if b.BecameCard != nil {
+			started = append(started, b)
+		}
+	}
+	if len(started) == 0 {
+		return nil
 	}
 	return s.newUpdate(tx).announceCards(started)
 }
 
-// readCardStart returns the wallet's row with its start as a gift card, or nil if it needs none.
+// readCardStart returns the wallet's row as that of a gift card, or nil if the wallet has had a code before.
 func (s *Store) readCardStart(r kv.Reader, id ledger.BudgetID, newCodes int, now time.Time) (*ledger.Budget, error) {
 	bucket := ledger.BucketID{Budget: id}
 	budgetRow, bucketRow, cutoffRow := r.Get(s.keys.Budget(id)), r.Get(s.keys.Bucket(bucket)), r.Get(s.keys.TenantCutoff(id.Tenant))
@@ -71,10 +81,12 @@ func (s *Store) readCardStart(r kv.Reader, id ledger.BudgetID, newCodes int, now
 		return nil, err
 	}
 
+	b.Codeless = false
+
 	final := ledger.Later(b.Final, tenantFinal)
 	beingSold := now.Sub(b.Created) < saleDuration && final.Before(b.Created)
 	if beingSold {
-		return nil, nil
+		return b, nil
 	}
 
 	b.BecameCard = &ledger.CardStart{Time: startTime(now, head.Time, b.Final, tenantFinal), Seq: head.Seq, Balances: head.Balances}
