@@ -3,7 +3,6 @@ package node
 import (
 	"container/list"
 	"context"
-	"crypto/tls"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -16,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/coffer-ledger/coffer/node/internal/handshake"
+	"github.com/coffer-ledger/coffer/rpc/server/h2filter"
 )
 
 const (
@@ -37,6 +37,8 @@ const (
 	// maxResponseWait bounds how long a read on an unauthenticated connection waits for the request in flight to
 	// finish. The bound prevents a deadlock when that request is itself waiting for the rest of its body.
 	maxResponseWait = 10 * time.Millisecond
+	// maxReadLag is how long a commit may wait unread behind new work during a flood.
+	maxReadLag = 100 * time.Millisecond
 	// untrustedDivisor sets the part of the connection limit (a quarter) that untrusted connections may fill. Beyond that
 	// part, they are evicted before idle connections; see limitListener. Every new connection is untrusted, so without
 	// this allowance clients that connect at the same time would evict each other.
@@ -80,6 +82,8 @@ type connection struct {
 	authFailures  atomic.Int64 // consecutive requests without a valid token
 	// readGate is closed when an unauthenticated connection may be read again. It is nil if reads need not wait.
 	readGate chan struct{}
+	// behindSince is the time of the first of the latest reads that each left bytes in the socket, or nil.
+	behindSince atomic.Pointer[time.Time]
 	// handshake is the connection's turn for its TLS handshake.
 	handshake handshake.Turn
 }
@@ -229,7 +233,25 @@ func (k *connection) Read(p []byte) (int, error) {
 	if k.listener.callsWait() {
 		yieldToBacklog()
 	}
-	return k.TCPConn.Read(p)
+
+	n, err := k.TCPConn.Read(p)
+	if isDrained := n < len(p); isDrained {
+		k.behindSince.Store(nil)
+	} else if k.behindSince.Load() == nil {
+		k.behindSince.Store(new(time.Now()))
+	}
+	return n, err
+}
+
+// isBehind reports whether the socket of conn has had unread bytes for longer than maxReadLag.
+func isBehind(conn net.Conn) bool {
+	k := connectionOf(conn)
+	if k == nil {
+		return false
+	}
+
+	since := k.behindSince.Load()
+	return since != nil && time.Since(*since) > maxReadLag
 }
 
 // Write writes to the connection. The first write is the answer of a handshake, whose work is then done.
@@ -265,7 +287,7 @@ type connectionKey struct{}
 
 // withConnection stores the connection in the context of its requests.
 func withConnection(ctx context.Context, conn net.Conn) context.Context {
-	return context.WithValue(ctx, connectionKey{}, connectionOf(conn))
+	return context.WithValue(h2filter.WithConn(ctx, conn), connectionKey{}, connectionOf(conn))
 }
 
 // recordAuth records on the request's connection whether authentication succeeded.
@@ -296,9 +318,12 @@ func closeUnwanted(next http.Handler) http.Handler {
 
 // connectionOf unwraps conn. It returns nil if conn is not from a limitListener.
 func connectionOf(conn net.Conn) *connection {
-	if t, ok := conn.(*tls.Conn); ok {
-		conn = t.NetConn()
+	for {
+		wrapper, isWrapped := conn.(interface{ NetConn() net.Conn }) // TLS, or the filter of HTTP/2
+		if !isWrapped {
+			k, _ := conn.(*connection)
+			return k
+		}
+		conn = wrapper.NetConn()
 	}
-	k, _ := conn.(*connection)
-	return k
 }

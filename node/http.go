@@ -13,14 +13,19 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/handshake"
 	"github.com/coffer-ledger/coffer/node/internal/keepalive"
 	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/h2filter"
 )
 
 // httpServer is an HTTP server with a connection limit.
 type httpServer struct {
 	*keepalive.Server
 	connections *limitListener
-	handshakes  *handshake.Gate // nil unless handshakes take turns
+	// ration, if not nil, makes a listener hold new connections back during a flood.
+	ration func(net.Listener) net.Listener
 }
+
+// filterConfig leaves net/http room to answer a request whose headers are a little too large.
+var filterConfig = &h2filter.Config{Headers: server.RefusalHeaders, MaxHeaderBytes: maxHeaderBytes + 16<<10, IsBehind: isBehind}
 
 // server returns a server for HTTP/1.1 and HTTP/2, with or without TLS.
 func (n *Node) server(h http.Handler, connections *limitListener) (*httpServer, error) {
@@ -34,7 +39,7 @@ func (n *Node) server(h http.Handler, connections *limitListener) (*httpServer, 
 	protocols.SetUnencryptedHTTP2(!encrypts)
 
 	standard := &http.Server{
-		Handler:           closeUnwanted(bodyDeadline(h, bodyTimeout)),
+		Handler:           closeUnwanted(bodyDeadline(h2filter.Handler(h), bodyTimeout)),
 		Protocols:         protocols,
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: n.cfg.HTTP.MaxStreams},
 		ReadHeaderTimeout: n.cfg.HTTP.ReadHeaderTimeout,
@@ -56,19 +61,23 @@ func (n *Node) server(h http.Handler, connections *limitListener) (*httpServer, 
 	if s.TLSConfig, err = n.serverTLS(); err != nil {
 		return nil, err
 	}
+	h2filter.ServeAfterTLS(standard, filterConfig)
 	return s, nil
 }
 
-// rationHandshakes makes the server's TLS handshakes take turns, and yield to the calls that wait.
-func (s *httpServer) rationHandshakes() {
+// rationConnections makes new connections yield to the calls that wait. With TLS, their handshakes take turns. Without it, a
+// connection costs too little to measure, so each is accepted only once charge affords it.
+func (s *httpServer) rationConnections(charge func() (affords, isFlood bool)) {
 	if s.TLSConfig == nil {
+		s.ration = func(ln net.Listener) net.Listener { return handshake.ListenCharged(ln, charge) }
 		return
 	}
 
-	s.handshakes = handshake.NewGate(s.connections.callsWait)
+	handshakes := handshake.NewGate(s.connections.callsWait)
+	s.ration = handshakes.Listen
 	s.TLSConfig.GetConfigForClient = func(hello *tls.ClientHelloInfo) (sameConfig *tls.Config, err error) {
 		if k := connectionOf(hello.Conn); k != nil {
-			err = k.handshake.Begin(s.handshakes, k.TCPConn)
+			err = k.handshake.Begin(handshakes, k.TCPConn)
 		}
 		return nil, err
 	}
@@ -94,15 +103,15 @@ func (n *Node) serverTLS() (*tls.Config, error) {
 
 // serveHTTP serves requests until the server is closed.
 func (n *Node) serveHTTP(s *httpServer, ln net.Listener) (err error) {
-	if s.handshakes != nil {
-		ln = s.handshakes.Listen(ln)
+	if s.ration != nil {
+		ln = s.ration(ln)
 	}
 	ln = s.connections.wrap(ln)
 
 	if s.TLSConfig != nil {
 		err = s.ServeTLS(ln, "", "")
 	} else {
-		err = s.Serve(ln)
+		err = s.Serve(h2filter.Listen(ln, filterConfig))
 	}
 
 	if errors.Is(err, http.ErrServerClosed) {

@@ -305,7 +305,7 @@ func (n *Node) buildServers(p *components) error {
 	if err != nil {
 		return err
 	}
-	p.http.rationHandshakes()
+	p.http.rationConnections(p.api.ChargeConnection)
 	p.tls = p.http.TLSConfig
 	reg.MustRegister(certificateExpiry(p.tls))
 

@@ -8,8 +8,11 @@ import (
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connecthttp"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/h2filter"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/shedding"
 )
@@ -30,31 +33,60 @@ func (g *cartGates) interceptor(next connect.ServerFunc) connect.ServerFunc {
 			kind = shedding.Check
 		}
 
-		refuses, isOverrun := g.of(tenantOf(ctx)).RefusesFlood(kind)
-		if !refuses {
-			return next(ctx, spec, stream)
+		gate := g.of(tenantOf(ctx))
+		refuse := func(isBehind bool) (refused bool) {
+			if refused = gate.RefusesFlood(kind, isBehind); refused {
+				g.shed[kind].Inc()
+			}
+			return refused
 		}
 
-		if isOverrun {
-			hangUp(ctx)
+		var err error = shedding.Flooded
+		if !refuse(false) {
+			err = next(ctx, spec, stream)
 		}
-		g.shed[kind].Inc()
-		return shedding.Flooded
+		if err != nil && ledger.RetryableRejection(err) == shedding.Flooded {
+			g.limitRefusals(ctx, gate, refuse)
+		}
+		return err
 	}
 }
 
-// hangUp closes the connection of a call after its response, so that the caller's next call needs a handshake. The node
-// rations those, while it must answer whatever arrives on an open connection.
-//
-// A connection without TLS would be back at once, and one of HTTP/2 also carries the caller's commits. So those stay open.
-func hangUp(ctx context.Context) {
+// RefusalHeaders are the headers on which it depends whether new work is refused in a flood, and in which form.
+var RefusalHeaders = []string{
+	strings.ToLower(auth.Header), strings.ToLower(client.TenantHeader), strings.ToLower(client.ResentHeader),
+	"content-type", "accept-encoding", "grpc-accept-encoding",
+}
+
+// limitRefusals keeps the next requests on the connection of a refused call from taking the node's time.
+func (g *cartGates) limitRefusals(ctx context.Context, gate *shedding.Gate, refuse func(isBehind bool) bool) {
 	transport, isHTTP := connecthttp.ServerInfoForContext(ctx)
-	if !isHTTP || transport.TLS() == nil || !strings.HasPrefix(transport.RequestProto(), "HTTP/1") {
+	if !isHTTP {
 		return
 	}
 
-	call, _ := connect.CallInfoForServerContext(ctx)
-	call.ResponseHeader().Set("Connection", "close")
+	// An HTTP/2 connection also carries its caller's commits, so it must stay open.
+	if !strings.HasPrefix(transport.RequestProto(), "HTTP/1") {
+		h2filter.Repeat(ctx, refuse)
+		return
+	}
+
+	// The node rations new connections, while it must answer whatever arrives on an open one.
+	if isOverrun := gate.ChargeRefusal(); isOverrun {
+		g.lastOverrun.Store(gate)
+
+		call, _ := connect.CallInfoForServerContext(ctx)
+		call.ResponseHeader().Set("Connection", "close")
+	}
+}
+
+// ChargeConnection reports whether the node can afford a new connection without TLS. If so, the caller must accept one.
+func (s *Server) ChargeConnection() (affords, isFlood bool) {
+	gate := s.carts.lastOverrun.Load()
+	if gate == nil {
+		return true, false
+	}
+	return gate.ChargeConnection()
 }
 
 // claimsResent reports whether a call has the mark of a resent one. restoreGuard checks it later.

@@ -24,6 +24,7 @@ type cartGates struct {
 	maxCheckCalls int
 	distance      func() time.Duration
 	queued        atomic.Int64 // calls at all gates
+	lastOverrun   atomic.Pointer[shedding.Gate]
 
 	mu       sync.Mutex
 	byTenant capped.Map[string, *shedding.Gate]

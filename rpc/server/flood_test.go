@@ -263,7 +263,7 @@ func TestFloodIsRefusedBeforeItsMessageIsRead(t *testing.T) {
 			t.Errorf("a resent call gets %s, want INVALID_ARGUMENT", got)
 		}
 
-		// Once refusals cost more than the node can afford, they end the connections that need a handshake to return.
+		// Once refusals cost more than the node can afford, they end their connections, except those that also carry commits.
 		hangsUp := func(baseURL, protocol string) bool {
 			return send(baseURL, protocol, "false").Header().Get("Connection") == "close"
 		}
@@ -280,8 +280,17 @@ func TestFloodIsRefusedBeforeItsMessageIsRead(t *testing.T) {
 		if hangsUp("https://node", "HTTP/2.0") {
 			t.Error("the node hangs up on HTTP/2")
 		}
-		if hangsUp("http://node", "HTTP/1.1") {
-			t.Error("the node hangs up without TLS")
+		if !hangsUp("http://node", "HTTP/1.1") {
+			t.Error("the node keeps a connection without TLS")
+		}
+
+		// Until work has paid for those refusals, the node accepts no connection without TLS.
+		if affords, _ := s.server.ChargeConnection(); affords {
+			t.Error("the node accepts a connection while it is overrun")
+		}
+		all.Wait()
+		if affords, _ := s.server.ChargeConnection(); !affords {
+			t.Error("the node accepts no connection after the flood")
 		}
 	})
 }

@@ -16,24 +16,39 @@ const (
 )
 
 // backlog is a listener that accepts no connection while its gate is crowded.
-//
-// The kernel queues those connections, up to 4,096 on Linux, so a burst is served whole. In a flood that queue would hold
-// only callers who have left, and accepting them all would take more time than a small node has. So the queue is then
-// shortened. The kernel ignores the attempts that do not fit, and their callers repeat them a second later.
 type backlog struct {
 	net.Listener
-	gate *Gate
-	// resize sets the length of the kernel's queue.
-	resize func(length int)
+	gate  *Gate
+	queue kernelQueue
 
 	// crowdedSince and crowdedUntil are the first and the latest time of the last series of crowds.
 	crowdedSince, crowdedUntil time.Time
-	restore                    *time.Timer
+}
+
+// kernelQueue holds the connections that a listener has not accepted, up to 4,096 on Linux, so a burst is served whole. In a
+// flood it would hold only callers who have left, and accepting them all would take more time than a small node has. So it is
+// then shortened. The kernel ignores the attempts that do not fit, and their callers repeat them a second later.
+type kernelQueue struct {
+	resize  func(length int)
+	restore *time.Timer
+}
+
+func queueOf(ln net.Listener) kernelQueue {
+	return kernelQueue{resize: func(length int) { setBacklog(ln, length) }}
+}
+
+// shorten keeps the queue short for floodAfter.
+func (q *kernelQueue) shorten() {
+	isShort := q.restore != nil && q.restore.Stop()
+	if !isShort {
+		q.resize(floodBacklog)
+	}
+	q.restore = time.AfterFunc(floodAfter, func() { q.resize(normalBacklog) })
 }
 
 // Listen returns ln, with its connections held back while the gate is crowded. Only one goroutine may call Accept.
 func (g *Gate) Listen(ln net.Listener) net.Listener {
-	return &backlog{Listener: ln, gate: g, resize: func(length int) { setBacklog(ln, length) }}
+	return &backlog{Listener: ln, gate: g, queue: queueOf(ln)}
 }
 
 // Accept implements net.Listener.
@@ -52,13 +67,7 @@ func (b *backlog) noteCrowd(began time.Time) {
 	}
 	b.crowdedUntil = time.Now()
 
-	if b.crowdedUntil.Sub(b.crowdedSince) < floodAfter {
-		return
+	if b.crowdedUntil.Sub(b.crowdedSince) >= floodAfter {
+		b.queue.shorten()
 	}
-
-	isShort := b.restore != nil && b.restore.Stop()
-	if !isShort {
-		b.resize(floodBacklog)
-	}
-	b.restore = time.AfterFunc(floodAfter, func() { b.resize(normalBacklog) })
 }

@@ -10,6 +10,8 @@
 //
 // A turn begins once the caller's first message has arrived, and ends before the answer is sent. So a caller who is silent
 // or slow delays nobody.
+//
+// Connections without TLS take no turns. They only stay in the kernel while a flood has overrun the node; see [ListenCharged].
 package handshake
 
 import (

@@ -121,7 +121,7 @@ func TestOnlyAFloodShortensTheBacklog(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			lengths := make(chan int, c.callers)
 			g := oneTurn(false)
-			ln := &backlog{Listener: endless{}, gate: g, resize: func(length int) { lengths <- length }}
+			ln := &backlog{Listener: endless{}, gate: g, queue: kernelQueue{resize: func(length int) { lengths <- length }}}
 
 			var open, most atomic.Int64
 			for range c.callers {

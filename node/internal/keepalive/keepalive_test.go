@@ -21,6 +21,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/invariant"
 	"github.com/coffer-ledger/coffer/internal/seeded"
+	"github.com/coffer-ledger/coffer/internal/singleconn"
 )
 
 const idleTimeout, bodyTimeout = time.Minute, 30 * time.Second
@@ -107,7 +108,7 @@ func (s *testServer) connect(t *testing.T) *testClient {
 	t.Helper()
 	near, far := net.Pipe()
 	t.Cleanup(func() { _ = near.Close() })
-	_ = s.Serve(&singleListener{conn: far, addr: far.LocalAddr()})
+	singleconn.Serve(s.Server.Server, far)
 	c := &testClient{near, bufio.NewReader(near)}
 	for range minRun + 1 {
 		c.send(post("/a", "", "run"))

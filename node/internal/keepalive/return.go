@@ -3,18 +3,18 @@ package keepalive
 import (
 	"crypto/tls"
 	"net"
+
+	"github.com/coffer-ledger/coffer/internal/singleconn"
 )
 
 // giveBack returns a hijacked connection to net/http. unread holds the bytes that were received but not yet served;
 // net/http reads them before any new ones. It reports false if the server is shut down.
 func (s *Server) giveBack(raw net.Conn, unread []byte) bool {
 	c := &returnedConn{Conn: raw, unread: unread}
-	ln := &singleListener{conn: c, addr: raw.LocalAddr()}
 	if t, ok := raw.(*tls.Conn); ok {
-		ln.conn = returnedTLSConn{c, t}
+		return singleconn.Serve(s.Server, returnedTLSConn{c, t})
 	}
-	_ = s.Serve(ln) // returns at once: the first Accept hands over the connection, and the second fails
-	return ln.conn == nil
+	return singleconn.Serve(s.Server, c)
 }
 
 // returnedConn is a connection with bytes that were received while it was hijacked.
@@ -60,22 +60,3 @@ func unwrap(c net.Conn) (raw net.Conn, unread []byte) {
 	}
 	return c, nil
 }
-
-// singleListener accepts one connection and is then closed.
-type singleListener struct {
-	conn net.Conn // nil once accepted
-	addr net.Addr
-}
-
-func (l *singleListener) Accept() (net.Conn, error) {
-	c := l.conn
-	if c == nil {
-		return nil, net.ErrClosed
-	}
-	l.conn = nil
-	return c, nil
-}
-
-func (l *singleListener) Addr() net.Addr { return l.addr }
-
-func (*singleListener) Close() error { return nil }

@@ -51,6 +51,7 @@ internal/paste:
 internal/pause:
 internal/redact:
 internal/seeded:
+internal/singleconn:
 internal/stack:
 ledger: ledger/internal/lots ledger/internal/ownid
 ledger/approval: ledger ledger/casefile
@@ -125,7 +126,7 @@ ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/queue ledger/saga le
 ledger/store/schema: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/account ledger/internal/basket ledger/internal/lots ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/embedded ledger/kv/testengine ledger/report ledger/store ledger/store/...
 ledger/store/views: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/fact ledger/internal/ownid ledger/internal/revision ledger/kv ledger/money ledger/order ledger/payment ledger/report ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/due ledger/store/internal/catalog ledger/store/internal/charges ledger/store/internal/hints ledger/store/internal/history ledger/store/schema
-node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/queue ledger/region ledger/store/... node node/console node/faults node/internal/assign node/internal/backup node/internal/certs node/internal/health node/internal/locate node/internal/memory node/internal/oidc node/internal/outbound node/internal/outbound/channels node/internal/outbound/participants node/internal/outbound/regions node/relay rpc/server rpc/server/access rpc/server/auth shard shard/executors shard/facts shard/orders shard/payments shard/record shard/sagas
+node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/queue ledger/region ledger/store/... node node/console node/faults node/internal/assign node/internal/backup node/internal/certs node/internal/health node/internal/locate node/internal/memory node/internal/oidc node/internal/outbound node/internal/outbound/channels node/internal/outbound/participants node/internal/outbound/regions node/relay rpc/server rpc/server/access rpc/server/auth rpc/server/h2filter shard shard/executors shard/facts shard/orders shard/payments shard/record shard/sagas
 node/blobstore: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views node/internal/backup
 node/console: ledger ledger/approval ledger/coupon ledger/money ledger/store/privacy ledger/store/schema proto/gen rpc/discount rpc/files/importer rpc/files/table rpc/files/tabular rpc/launch rpc/search rpc/server rpc/server/auth rpc/server/convert
 node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/server/convert
@@ -162,12 +163,13 @@ rpc/participant: ledger/saga rpc/receiver
 rpc/participant/participanttest: ledger/saga rpc/receiver
 rpc/receiver: ledger/event ledger/payment rpc/inbox
 rpc/search: ledger ledger/coupon proto/gen rpc/discount
-rpc/server: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga ledger/store/... proto/gen rpc/bulk rpc/client rpc/discount rpc/internal/redial rpc/receiver rpc/server/access rpc/server/auth rpc/server/codec rpc/server/convert rpc/server/internal/activity rpc/server/internal/apikeys rpc/server/internal/availability rpc/server/internal/exports rpc/server/internal/memory rpc/server/internal/pricing rpc/server/internal/procedures rpc/server/internal/shedding rpc/server/internal/structs shard shard/admission shard/payments
+rpc/server: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga ledger/store/... proto/gen rpc/bulk rpc/client rpc/discount rpc/internal/redial rpc/receiver rpc/server/access rpc/server/auth rpc/server/codec rpc/server/convert rpc/server/h2filter rpc/server/internal/activity rpc/server/internal/apikeys rpc/server/internal/availability rpc/server/internal/exports rpc/server/internal/memory rpc/server/internal/pricing rpc/server/internal/procedures rpc/server/internal/shedding rpc/server/internal/structs shard shard/admission shard/payments
 rpc/server/access: ledger
 rpc/server/auth: ledger ledger/coupon ledger/report ledger/store ledger/store/approvals ledger/store/cluster ledger/store/schema rpc/client rpc/server/access rpc/server/internal/activity rpc/server/internal/apikeys rpc/server/internal/procedures
 rpc/server/bare: ledger ledger/region ledger/store ledger/store/archiver proto/gen rpc/server shard
 rpc/server/codec: ledger proto/gen rpc/client rpc/server/internal/fastjson rpc/server/internal/structs shard/admission
 rpc/server/convert: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga ledger/store/... proto/gen rpc/discount
+rpc/server/h2filter:
 rpc/server/internal/activity: ledger ledger/report ledger/store ledger/store/reports rpc/server/access
 rpc/server/internal/apikeys: ledger ledger/kv ledger/store/db ledger/store/schema rpc/server/access
 rpc/server/internal/exports: ledger ledger/coupon ledger/kv ledger/report ledger/store/... proto/gen rpc/discount rpc/files/tabular rpc/server/convert rpc/server/internal/activity rpc/server/internal/apikeys rpc/server/internal/availability

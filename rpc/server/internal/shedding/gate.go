@@ -6,8 +6,9 @@
 // pass the gate. A check is that of a code, or the view of a cart. Holds enter before checks, so a shopper is refused at the
 // first call and not half way.
 //
-// A gate runs at least 64 of a tenant's checks and holds at once, and more for as long as they take under 50 ms or stay
-// near their best latency: within twice that, and within 50 ms and four round trips to the store above it.
+// A gate runs 64 of a tenant's checks and holds at once, and more for as long as they take under 50 ms or stay near their
+// best latency: within twice that, and within 50 ms and four round trips to the store above it. It runs as few as 16 while
+// they take over half a second.
 //
 // # Bursts and floods
 //
@@ -73,6 +74,8 @@ const (
 	// Up to spareRefusals can be saved, as many as the clients need to notice a flood.
 	refusalsPerItem = 2
 	spareRefusals   = 1000
+	// refusalsPerConnection is what it costs to accept and close a connection without TLS.
+	refusalsPerConnection = 2
 )
 
 // Flooded is the refusal of every call during a flood. It is shared, so do not change it.
@@ -101,7 +104,7 @@ type Gate struct {
 	// floodEnds is in the future during a flood. Only then is work refused on an estimate, which is too high while the
 	// window opens for a burst, and after a stall.
 	floodEnds time.Time
-	// unpaidRefusals counts the refusals of RefusesFlood that finished work has not paid for.
+	// unpaidRefusals counts the refusals that finished work has not paid for.
 	unpaidRefusals int
 }
 
@@ -283,25 +286,54 @@ func (g *Gate) dequeue(w *waiter) {
 	}
 }
 
-// RefusesFlood reports whether Do would return Flooded at once. If so, the caller must refuse its work.
+// RefusesFlood reports whether work must be refused with Flooded, without a call of Do. It refuses a little sooner than Do,
+// because work that waits and is then refused has cost the most.
 //
-// isOverrun is set if there are more such refusals than the node can afford.
-func (g *Gate) RefusesFlood(kind Kind) (refuses, isOverrun bool) {
+// isBehind says that further calls wait unread behind this one, where the gate cannot count them.
+func (g *Gate) RefusesFlood(kind Kind, isBehind bool) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	hasRoom := !g.isFlooded() || g.expectedWait(kind) <= g.longestWait()
-	if hasRoom {
-		return false, false
+	isFull := g.expectedWait(kind) > max(floodWait*2/3, g.window.target())
+	refuses := g.isFlooded() && (isFull || isBehind)
+	if refuses {
+		g.prolongFlood()
+	}
+	return refuses
+}
+
+// ChargeRefusal counts a refusal that takes the node's time. It reports whether there are more than the node can afford.
+func (g *Gate) ChargeRefusal() (isOverrun bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	isOverrun = g.unpaidRefusals >= spareRefusals
+	if !isOverrun {
+		g.unpaidRefusals++
+	}
+	return isOverrun
+}
+
+// ChargeConnection counts a new connection during a flood as it would refusals. If the node cannot afford the connection
+// yet, nothing is counted.
+func (g *Gate) ChargeConnection() (affords, isFlood bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	// A gate that has little to do needs callers, whatever they cost.
+	needsWork := g.allWaiting() <= g.window.running/2
+	if !g.isFlooded() || needsWork {
+		return true, g.isFlooded()
 	}
 
-	g.prolongFlood()
+	// Callers who cannot connect get no refusal, which would otherwise prolong the flood.
 	if g.unpaidRefusals >= spareRefusals {
-		return true, true
+		g.prolongFlood()
+		return false, true
 	}
 
-	g.unpaidRefusals++
-	return true, false
+	g.unpaidRefusals += refusalsPerConnection
+	return true, true
 }
 
 func (g *Gate) prolongFlood() { g.floodEnds = time.Now().Add(floodRetryAfter) }

@@ -206,7 +206,24 @@ func TestQuickChecksHideNoSlowHolds(t *testing.T) {
 	})
 }
 
-// However slow a node becomes, 64 callers find room, and so can share a batch.
+// A commit waits behind the holds that run, so a very slow node runs only half a second of them.
+func TestVerySlowNodeRunsFewer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &window{size: minSize, best: 20 * time.Millisecond}
+
+		widest(w, func(_, size int) time.Duration { return time.Duration(size) * time.Second / 50 })
+		within(t, "window at 50 items a second", int(w.size), 22, 28)
+
+		widest(w, func(_, size int) time.Duration { return time.Duration(size) * time.Second / 500 })
+		within(t, "window once the node is fast again", int(w.size), minSize, 2*minSize)
+
+		// A store that is slow by itself gains nothing from a narrow window.
+		widest(w, func(int, int) time.Duration { return 700 * time.Millisecond })
+		within(t, "window of a slow store", int(w.size), minSize, maxSize)
+	})
+}
+
+// Until holds take half a second, 64 callers find room, and so can share a batch.
 func TestSlowNodeKeepsItsBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := New(unbounded)

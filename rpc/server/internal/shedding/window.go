@@ -6,9 +6,14 @@ import (
 )
 
 const (
-	// minSize leaves enough to batch, however slow the node is. Smaller batches would make it slower still.
+	// minSize leaves enough to batch. Smaller batches would make a slow node slower still.
 	minSize = 64
 	maxSize = 16384
+
+	// A commit waits behind the items that run. On a node that serves 50 a second, 64 of them would delay it by over a second
+	// at each of its steps. So items that take longer than slowTarget narrow the window further, down to minSlowSize.
+	slowTarget  = 500 * time.Millisecond
+	minSlowSize = 16
 
 	// Latency below minTarget is not worth any throughput.
 	minTarget = 50 * time.Millisecond
@@ -59,14 +64,18 @@ func (w *window) target() time.Duration {
 // leave removes finished items. Each widens the window if it beat the target, and narrows it otherwise, so one turnover
 // of the window can at most double or halve it.
 func (w *window) leave(items int, took time.Duration) {
-	target := w.target()
+	target, narrowest, widest := w.target(), float64(minSize), float64(maxSize)
+	if slow := max(target, slowTarget); w.size < minSize || w.size == minSize && took > slow {
+		target, narrowest, widest = slow, minSlowSize, minSize
+	}
+
 	step := 2 * (1 - float64(took)/float64(target))
 	step = min(max(step, -0.5), 1)
 
 	// A window that is mostly empty says nothing about a wider one. Nor do quick checks among slow holds.
-	mayWiden := 2*w.running >= int(w.size) && w.latest <= target
-	if mayWiden || step < 0 {
-		w.size = min(max(w.size+step*float64(items), minSize), maxSize)
+	isInUse := 2*w.running >= int(w.size) || w.size < minSize
+	if mayWiden := isInUse && w.latest <= target; mayWiden || step < 0 {
+		w.size = min(max(w.size+step*float64(items), narrowest), widest)
 	}
 	w.running -= items
 
@@ -89,7 +98,8 @@ func (w *window) endSample() {
 
 	// If even the narrowest window misses the target, the store has become slower or has moved away. Otherwise the best
 	// latency must stand, or nodes that wait behind each other's work would raise their targets in turn.
-	if w.size == minSize && w.recentBest > w.target() {
+	isNarrowest := w.size == minSlowSize || w.size == minSize && w.recentBest <= slowTarget
+	if isNarrowest && w.recentBest > w.target() {
 		w.best = w.recentBest
 	}
 	w.recentBest, w.recentSince = 0, time.Now()

@@ -1,0 +1,112 @@
+package h2filter
+
+import (
+	"net"
+	"sync"
+	"sync/atomic"
+
+	"golang.org/x/net/http2"
+)
+
+// maxPendingBytes bounds the refusals that wait to be sent. Beyond it, requests pass.
+const maxPendingBytes = 64 << 10
+
+// outbound puts the filter's frames between those of net/http.
+type outbound struct {
+	conn net.Conn
+	// hasPending spares the reading goroutine the lock, which net/http holds for as long as its caller does not read.
+	hasPending atomic.Bool
+
+	mu sync.Mutex
+	// pending has the filter's frames, and returned the window of the bodies that it has dropped.
+	pending  []byte
+	returned uint32
+
+	// These follow the frames of net/http: the part of a frame's header that was sent, and the rest of its payload.
+	header      []byte
+	payloadLeft int
+	inHeaders   bool
+}
+
+func (o *outbound) hasRoom() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	return len(o.pending) < maxPendingBytes
+}
+
+// add queues the response of a stream.
+func (o *outbound) add(r *refusal, stream uint32) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	o.pending = r.appendTo(o.pending, stream)
+	o.hasPending.Store(true)
+}
+
+// returnWindow lets the caller send n more bytes, in place of those that net/http has not seen.
+func (o *outbound) returnWindow(n uint32) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	o.returned += n
+	o.hasPending.Store(true)
+}
+
+// pass writes for net/http.
+func (o *outbound) pass(p []byte) (int, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	n, err := o.conn.Write(p)
+	o.follow(p[:n])
+	if err != nil {
+		return n, err
+	}
+	return n, o.sendPending()
+}
+
+// follow notes where sent bytes have ended.
+func (o *outbound) follow(sent []byte) {
+	for len(sent) > 0 {
+		if o.payloadLeft > 0 {
+			n := min(o.payloadLeft, len(sent))
+			o.payloadLeft, sent = o.payloadLeft-n, sent[n:]
+			continue
+		}
+
+		n := min(frameHeaderBytes-len(o.header), len(sent))
+		o.header, sent = append(o.header, sent[:n]...), sent[n:]
+		if len(o.header) == frameHeaderBytes {
+			h := parseHeader(o.header)
+			o.header, o.payloadLeft = o.header[:0], int(h.Length)
+			o.inHeaders = carriesHeaders(h) && !h.Flags.Has(http2.FlagHeadersEndHeaders)
+		}
+	}
+}
+
+// flush sends the filter's frames now, or leaves them to the write that completes a frame of net/http.
+func (o *outbound) flush() error {
+	if !o.hasPending.Load() {
+		return nil
+	}
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.sendPending()
+}
+
+func (o *outbound) sendPending() error {
+	isBetweenFrames := len(o.header) == 0 && o.payloadLeft == 0 && !o.inHeaders
+	if !isBetweenFrames || !o.hasPending.Swap(false) {
+		return nil
+	}
+
+	if o.returned > 0 {
+		o.pending = appendWindowUpdate(o.pending, o.returned)
+	}
+	_, err := o.conn.Write(o.pending)
+
+	o.pending, o.returned = o.pending[:0], 0
+	return err
+}
