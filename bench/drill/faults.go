@@ -21,6 +21,8 @@ type fault struct {
 	fdbOnly bool
 	// capped gives each node a control group, so that the fault can limit its CPU time.
 	capped bool
+	// withoutTLS has the effect of the flag -plain.
+	withoutTLS bool
 }
 
 var faults = []fault{
@@ -34,7 +36,10 @@ var faults = []fault{
 	{name: "store-slow", apply: func(context.Context, *round) { database.delay(100 * time.Millisecond) }, control: true},
 	{name: "receiver-slow", apply: slowReceiver, control: true},
 	{name: "overload", apply: overload, control: true, capped: true},
-	{name: "overload-plain", apply: overloadPlainly, control: true, capped: true},
+	{name: "overload-plain", apply: overloadPlainly(keepsConnections), control: true, capped: true},
+	{name: "overload-no-tls", apply: overloadPlainly(keepsConnections), control: true, capped: true, withoutTLS: true},
+	{name: "overload-http2", apply: overloadPlainly(sharesConnections), control: true, capped: true},
+	{name: "overload-fresh", apply: overloadPlainly(connectsEachTime), control: true, capped: true},
 }
 
 func faultNames() (names []string) {

@@ -112,16 +112,18 @@ func overload(_ context.Context, r *round) {
 	r.flood = s.flood(r, recovery)
 }
 
-// overloadPlainly floods the nodes without Coffer's clients.
-func overloadPlainly(_ context.Context, r *round) {
-	s := &shop{}
-	for _, m := range voters {
-		s.patient = append(s.patient, newPlainCaller(m.url(apiPort), r.cluster.cert.Trust, len(voters)))
-	}
-	s.hurried = s.patient
+// overloadPlainly returns a fault that floods the nodes without Coffer's clients.
+func overloadPlainly(habit connectionHabit) func(context.Context, *round) {
+	return func(_ context.Context, r *round) {
+		s := &shop{}
+		for _, m := range voters {
+			s.patient = append(s.patient, newPlainCaller(m.url(apiPort), r.cluster.cert.Trust, habit, len(voters)))
+		}
+		s.hurried = s.patient
 
-	r.flood = s.flood(r, plainRecovery)
-	r.flood.plain = true
+		r.flood = s.flood(r, plainRecovery)
+		r.flood.plain = true
+	}
 }
 
 // flood caps the nodes and measures their capacity. It then offers three times as much, and afterwards half as much.

@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"sync"
 	"syscall"
@@ -28,11 +29,25 @@ const (
 	plainTimeout  = 5 * time.Second // of each attempt
 )
 
-// A plainCaller calls a node as a shop without Coffer's clients does: with JSON over HTTP/1.1, the manual's retries, and
-// no throttle. Like curl, it takes the connection that it has used last, and opens another whenever none is free.
+// connectionHabit is how a plain caller connects.
+type connectionHabit int
+
+const (
+	// keepsConnections is HTTP/1.1 as in curl: a call takes the connection that was used last, or opens another.
+	keepsConnections connectionHabit = iota
+	// sharesConnections is HTTP/2 as in a proxy: calls share a connection until its streams are used up.
+	sharesConnections
+	// connectsEachTime is HTTP/1.1 as in PHP: each call has its own connection, and is not retried.
+	connectsEachTime
+)
+
+// A plainCaller calls a node as a shop without Coffer's clients does: with JSON, retries of every refusal, and no throttle.
 type plainCaller struct {
 	url   string
 	trust *tls.Config
+	habit connectionHabit
+	// shared is nil unless calls share connections.
+	shared *http.Client
 	// calls has an element for each call in progress, and so bounds the connections.
 	calls chan struct{}
 
@@ -44,12 +59,32 @@ var errNoSocket = errors.New("the shop has run out of sockets")
 
 // newPlainCaller returns one of several callers, which together leave a quarter of the process's files to the drill. At
 // 2,000 checkouts a second that each try for 20 seconds, they would otherwise open 40,000.
-func newPlainCaller(url string, trust *tls.Config, callers int) *plainCaller {
+func newPlainCaller(url string, trust *tls.Config, habit connectionHabit, callers int) *plainCaller {
 	var files syscall.Rlimit
 	check(syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files))
 
 	sockets := int(min(files.Cur, 1<<20)) * 3 / 4 / callers
-	return &plainCaller{url: url, trust: trust, calls: make(chan struct{}, sockets)}
+	p := &plainCaller{url: url, trust: trust, habit: habit, calls: make(chan struct{}, sockets)}
+	if habit == sharesConnections {
+		p.shared = p.newClient()
+	}
+	return p
+}
+
+// newClient returns a client without a connection.
+func (p *plainCaller) newClient() *http.Client {
+	secure := &tls.Dialer{NetDialer: &net.Dialer{Timeout: plainTimeout}, Config: p.trust.Clone()}
+	transport := &http.Transport{
+		DialContext: secure.NetDialer.DialContext, DialTLSContext: secure.DialContext, DisableKeepAlives: p.habit == connectsEachTime,
+	}
+
+	if p.habit == sharesConnections {
+		secure.Config.NextProtos = []string{"h2"}
+		transport.Protocols = new(http.Protocols)
+		transport.Protocols.SetHTTP2(true)
+		transport.Protocols.SetUnencryptedHTTP2(true)
+	}
+	return &http.Client{Timeout: plainTimeout, Transport: transport}
 }
 
 // HoldCart implements orderCalls.
@@ -75,7 +110,7 @@ func (p *plainCaller) call(ctx context.Context, procedure string, req, res proto
 		}
 
 		mayRetry := err != nil || status >= http.StatusInternalServerError
-		if !mayRetry || attempt == plainAttempts {
+		if !mayRetry || p.habit == connectsEachTime || attempt == plainAttempts {
 			return cmp.Or(err, errors.New(string(body)))
 		}
 		time.Sleep(cmp.Or(retryAfter(body), pause.Backoff(20*time.Millisecond, 2*time.Second, attempt-1)))
@@ -102,21 +137,30 @@ func (p *plainCaller) post(ctx context.Context, procedure string, request []byte
 		return 0, nil, errNoSocket
 	}
 
-	connection := p.take()
-	res, err := connection.Do(req)
-	if err == nil {
-		body, err = io.ReadAll(res.Body)
-		_ = res.Body.Close()
-	}
-	if err != nil {
-		connection.CloseIdleConnections() // this also ends a dial
-		return 0, nil, err
+	if p.shared != nil {
+		status, body, _, err = send(p.shared, req)
+		return status, body, err
 	}
 
-	if !res.Close {
+	connection := p.take()
+	status, body, staysOpen, err := send(connection, req)
+	if staysOpen {
 		p.giveBack(connection)
+	} else {
+		connection.CloseIdleConnections() // this also ends a dial
 	}
-	return res.StatusCode, body, nil
+	return status, body, err
+}
+
+func send(through *http.Client, req *http.Request) (status int, body []byte, staysOpen bool, err error) {
+	res, err := through.Do(req)
+	if err != nil {
+		return 0, nil, false, err
+	}
+	defer func() { _ = res.Body.Close() }()
+
+	body, err = io.ReadAll(res.Body)
+	return res.StatusCode, body, err == nil && !res.Close, err
 }
 
 func (p *plainCaller) take() *http.Client {
@@ -124,8 +168,7 @@ func (p *plainCaller) take() *http.Client {
 	defer p.mu.Unlock()
 
 	if len(p.idle) == 0 {
-		dialer := &tls.Dialer{Config: p.trust}
-		return &http.Client{Timeout: plainTimeout, Transport: &http.Transport{DialTLSContext: dialer.DialContext}}
+		return p.newClient()
 	}
 
 	last := p.idle[len(p.idle)-1]

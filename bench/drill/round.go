@@ -49,6 +49,7 @@ func runRound(f fault) error {
 		return nil
 	}
 
+	*plain = *plain || f.withoutTLS
 	buildNetwork()
 	r := &round{cluster: startCluster(), balancer: &balancer{ready: map[machine]bool{}}, books: newBooks()}
 	r.openSale()
