@@ -105,6 +105,6 @@ race_packages() {
   use_postgres
   go_test -race "$@" -skip '^Test(FaultWhileOpening|FaultWhereALogBegins|Failing(Key|Sink).*|.*FailingEventHoldsUp.*|ManyFailingKeys.*|.*FollowModel|EveryPermutation)$' \
     ./ledger/kv/embedded ./ledger/kv/pgkv ./internal/invariant ./shard/... ./rpc/server ./rpc/client ./rpc/receiver ./rpc/participant \
-    ./node/relay/... ./node/internal/{keepalive,handshake} ./node/election ./node/members ./node/scan ./rpc/server/internal/apikeys ./node/internal/oidc \
+    ./node/relay/... ./node/internal/{keepalive,handshake} ./rpc/server/h2filter ./node/election ./node/members ./node/scan ./rpc/server/internal/apikeys ./node/internal/oidc \
     ./rpc/server/auth ./rpc/server/internal/shedding ./rpc/internal/redial ./node/internal/health | grep -v '^long: '
 }

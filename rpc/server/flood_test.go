@@ -3,10 +3,13 @@ package server
 import (
 	"context"
 	"fmt"
+	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,11 +17,13 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/internal/long"
+	"github.com/coffer-ledger/coffer/internal/singleconn"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server/h2filter"
 )
 
 // The sale serves 500 commands a second, so 250 of these tasks: each opens something, and then pays it.
@@ -263,6 +268,8 @@ func TestFloodIsRefusedBeforeItsMessageIsRead(t *testing.T) {
 			t.Errorf("a resent call gets %s, want INVALID_ARGUMENT", got)
 		}
 
+		s.wantRepeatedRefusals(t)
+
 		// Once refusals cost more than the node can afford, they end their connections, except those that also carry commits.
 		hangsUp := func(baseURL, protocol string) bool {
 			return send(baseURL, protocol, "false").Header().Get("Connection") == "close"
@@ -293,4 +300,61 @@ func TestFloodIsRefusedBeforeItsMessageIsRead(t *testing.T) {
 			t.Error("the node accepts no connection after the flood")
 		}
 	})
+}
+
+// wantRepeatedRefusals checks that an HTTP/2 connection learns the refusal of a full gate, in each protocol.
+func (s *sale) wantRepeatedRefusals(t *testing.T) {
+	var handled atomic.Int64
+	counted := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		handled.Add(1)
+		s.server.ServeHTTP(w, r)
+	})
+
+	protocols := new(http.Protocols)
+	protocols.SetUnencryptedHTTP2(true)
+	srv := &http.Server{Handler: h2filter.Handler(counted), Protocols: protocols, ConnContext: h2filter.WithConn}
+	defer srv.Close()
+
+	cfg := &h2filter.Config{Headers: RefusalHeaders, MaxHeaderBytes: 1 << 16, IsBehind: func(net.Conn) bool { return false }}
+	transport := &http.Transport{Protocols: protocols, DialContext: func(context.Context, string, string) (net.Conn, error) {
+		near, far := net.Pipe()
+		singleconn.Serve(srv, h2filter.New(far, cfg))
+		return near, nil
+	}}
+	defer transport.CloseIdleConnections()
+
+	answer := func(mediaType, tenant string) string {
+		r, _ := http.NewRequest(http.MethodPost, "http://node"+cofferv1connect.ReservationServiceHoldCartProcedure, strings.NewReader("{}"))
+		r.Header.Set("Content-Type", mediaType)
+		r.Header.Set(client.TenantHeader, tenant)
+
+		res, err := transport.RoundTrip(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer res.Body.Close()
+
+		body, _ := io.ReadAll(res.Body)
+		synctest.Wait()
+		res.Header.Del("Date")
+		res.Header.Del("Content-Length")
+		return fmt.Sprint(res.StatusCode, res.Header, string(body), res.Trailer)
+	}
+
+	flooded := storetest.Budget("sale").Tenant
+	for _, mediaType := range []string{"application/json", "application/proto", "application/grpc", "application/grpc-web"} {
+		before, first := handled.Load(), answer(mediaType, flooded)
+		for range 5 {
+			if got := answer(mediaType, flooded); got != first || !strings.Contains(got, "OVERLOADED") {
+				t.Errorf("%s: got  %s\nafter %s", mediaType, got, first)
+			}
+		}
+		if got := handled.Load() - before; got != 2 {
+			t.Errorf("%s: the handler has seen %d of 6 requests, want 2", mediaType, got)
+		}
+	}
+
+	if got := answer("application/json", "quiet"); !strings.Contains(got, "INVALID_ARGUMENT") {
+		t.Errorf("another tenant gets %s, want INVALID_ARGUMENT", got)
+	}
 }

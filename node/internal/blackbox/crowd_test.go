@@ -181,3 +181,20 @@ func TestQuietViewSeesATopUpOfAnotherNode(t *testing.T) {
 		}
 	})
 }
+
+// A wallet's row says whether it has no code. Each way of giving it one must change that, or customer 17 would spend card 17.
+func TestCardIsNobodysStoreCredit(t *testing.T) {
+	inNearShop(t, func(s *farShop) {
+		s.must(s.credits.SellGiftCard(s.Context(), &cofferv1.SellGiftCardRequest{Wallet: "sold", Currency: "BRL", AmountMinor: 200, IdempotencyKey: "sale"}))
+		s.giveCredit("coded")
+		s.must(s.coupons.CreateCode(s.Context(), &cofferv1.CreateCodeRequest{Budget: "coded", Code: secretCode}))
+		s.giveCredit("credit")
+
+		for customer, due := range map[string]int64{"sold": 1000, "coded": 1000, "credit": 800} {
+			cart := shoes(customer, false)
+			cart.UseWallet = true
+			s.view(due, cart)
+			s.hold(due, cart)
+		}
+	})
+}

@@ -1825,7 +1825,8 @@ class ReservationService(AsyncService):
         cart or a product's price. The response has no revision, hold and expire_time.
 
         The price is no promise, because others may take the last funds before the shopper goes to pay. A change of
-        a shared code or of a campaign can take a second to show.
+        a shared code or of a campaign can take a second to show, and on a busy cluster that of a wallet a tenth of
+        a second.
 
         The order_id is optional. With it, what the order holds counts as available, and support can see why a code
         was refused. Wrong codes count as guesses, as in HoldCart. In an overload, PriceCart is refused before
