@@ -8,7 +8,6 @@ import (
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connecthttp"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server/auth"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
@@ -41,14 +40,14 @@ func (g *cartGates) interceptor(next connect.ServerFunc) connect.ServerFunc {
 			return refused
 		}
 
-		var err error = shedding.Flooded
-		if !refuse(false) {
-			err = next(ctx, spec, stream)
+		if !refuse(h2filter.IsBehind(ctx)) {
+			return next(ctx, spec, stream)
 		}
-		if err != nil && ledger.RetryableRejection(err) == shedding.Flooded {
-			g.limitRefusals(ctx, gate, refuse)
+
+		if !isCombined(ctx) { // such a cart has no request or response of its own
+			g.limitRefusals(ctx, spec.Procedure, gate, refuse)
 		}
-		return err
+		return shedding.Flooded
 	}
 }
 
@@ -59,7 +58,7 @@ var RefusalHeaders = []string{
 }
 
 // limitRefusals keeps the next requests on the connection of a refused call from taking the node's time.
-func (g *cartGates) limitRefusals(ctx context.Context, gate *shedding.Gate, refuse func(isBehind bool) bool) {
+func (g *cartGates) limitRefusals(ctx context.Context, procedure string, gate *shedding.Gate, refuse func(isBehind bool) bool) {
 	transport, isHTTP := connecthttp.ServerInfoForContext(ctx)
 	if !isHTTP {
 		return
@@ -67,7 +66,7 @@ func (g *cartGates) limitRefusals(ctx context.Context, gate *shedding.Gate, refu
 
 	// An HTTP/2 connection also carries its caller's commits, so it must stay open.
 	if !strings.HasPrefix(transport.RequestProto(), "HTTP/1") {
-		h2filter.Repeat(ctx, refuse)
+		h2filter.Repeat(ctx, procedure, refuse)
 		return
 	}
 

@@ -46,8 +46,6 @@ type Budget struct {
 	Total ledger.Balances
 	// Grants is set only for wallets.
 	Grants []ledger.Grant
-	// Codeless is set by [Views.Wallet] if the wallet is no gift card.
-	Codeless bool
 }
 
 // Entry is a ledger entry with its bucket and time.

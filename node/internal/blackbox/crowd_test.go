@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 const (
@@ -66,7 +67,7 @@ func (s *farShop) inCrowd(during func()) {
 	during()
 }
 
-func (s *farShop) crowd() int { return s.store.Crowd(storetest.Budget("SALE").Tenant) }
+func (s *farShop) crowd() int { return s.store.Crowd(server.DefaultConfig().DefaultTenant) }
 
 func TestCrowdSharesItsCommits(t *testing.T) {
 	inNearShop(t, func(s *farShop) {
@@ -176,7 +177,10 @@ func TestQuietViewSeesATopUpOfAnotherNode(t *testing.T) {
 		cart.UseWallet = true
 		for n := range int64(5) {
 			s.buy(fmt.Sprint("order-", n), 0) // this node's last commit is never old
-			other.Must(storetest.OnBudget(ledger.OpFund, "ann", fmt.Sprint("top-up-", n), 100))
+
+			topUp := storetest.OnBudget(ledger.OpFund, "ann", fmt.Sprint("top-up-", n), 100)
+			topUp.Budget.Tenant = server.DefaultConfig().DefaultTenant
+			other.Must(topUp)
 			s.view(700-100*n, cart)
 		}
 	})

@@ -36,13 +36,16 @@ type shop struct {
 func (s *shop) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path == "/hold" && r.Header.Get("Tenant") == "hot" && s.flooded.Load() {
 		s.seenRefused.Add(1)
-		Repeat(r.Context(), func(bool) bool { return s.flooded.Load() })
+		Repeat(r.Context(), "/hold", func(bool) bool { return s.flooded.Load() })
 
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusServiceUnavailable)
 		io.WriteString(w, refusalBody)
 		w.Header().Set(http.TrailerPrefix+"Status", "14")
 		return
+	}
+	if r.URL.Path == "/batch" { // one of its items is refused
+		Repeat(r.Context(), "/hold", func(bool) bool { return true })
 	}
 	if r.URL.Path == "/slow" {
 		s.entered <- struct{}{}
@@ -202,6 +205,13 @@ func TestRefusalsShareASmallWindow(t *testing.T) {
 			t.Errorf("the caller has needed %d connections, want 1", n)
 		}
 	})
+}
+
+func TestBatchIsNeverRepeated(t *testing.T) {
+	s := newShop(t, false, 0)
+	for n := range 5 {
+		s.wantServed(t, "/batch", "hot", fmt.Sprint("batch-", n))
+	}
 }
 
 func TestLargeHeaders(t *testing.T) {

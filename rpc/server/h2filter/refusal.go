@@ -121,15 +121,27 @@ func WithConn(ctx context.Context, conn net.Conn) context.Context {
 	return ctx
 }
 
+// IsBehind is Config.IsBehind for the HTTP/2 connection of the request with ctx. It returns false for any other request.
+func IsBehind(ctx context.Context) bool {
+	c, _ := ctx.Value(connKey{}).(*Conn)
+	return c != nil && c.out.Load() != nil && c.cfg.IsBehind(c)
+}
+
 // Repeat lets the connection of the request with ctx give its response to equal requests, whenever applies returns true.
-// The goroutine that reads the connection calls applies, so it must not block. Its argument is the result of
-// Config.IsBehind.
+// The goroutine that reads the connection calls applies with the result of Config.IsBehind, so applies must not block.
+//
+// Repeat does nothing unless the request has the given path. A call within another request must not have that one's response
+// repeated, which may say that other calls have succeeded.
 //
 // Recording every response would cost all calls. So the first Repeat only starts the recording, and a later one takes effect.
-func Repeat(ctx context.Context, applies func(isBehind bool) bool) {
-	if rec, isRecorded := ctx.Value(recorderKey{}).(*recorder); isRecorded {
+func Repeat(ctx context.Context, path string, applies func(isBehind bool) bool) {
+	rec, isRecorded := ctx.Value(recorderKey{}).(*recorder)
+	c, isFiltered := ctx.Value(connKey{}).(*Conn)
+
+	switch {
+	case isRecorded && rec.path == path:
 		rec.applies = applies
-	} else if c, ok := ctx.Value(connKey{}).(*Conn); ok {
+	case !isRecorded && isFiltered:
 		c.wantsRefusal.Store(true)
 	}
 }
@@ -143,7 +155,7 @@ func Handler(next http.Handler) http.Handler {
 			return
 		}
 
-		key, rec := c.cfg.keyOfRequest(r), &recorder{ResponseWriter: w}
+		key, rec := c.cfg.keyOfRequest(r), &recorder{ResponseWriter: w, path: r.URL.Path}
 		next.ServeHTTP(rec, r.WithContext(context.WithValue(r.Context(), recorderKey{}, rec)))
 
 		if rec.applies != nil && len(rec.body) <= maxRefusalBytes {
@@ -163,6 +175,7 @@ func (c *Conn) remember(key requestKey, r *refusal) {
 // recorder keeps a copy of the response after a call of [Repeat].
 type recorder struct {
 	http.ResponseWriter
+	path    string
 	applies func(isBehind bool) bool
 	status  int
 	body    []byte
