@@ -39,6 +39,12 @@ func AdmitValue(now time.Time, p *Policy, cur *Request, incoming Request, v Valu
 		// A user who needs no approval has run the command directly, which completes the open request.
 		return cur.markDone(now, incoming.Command.By.Person), nil
 	}
+	if cur != nil {
+		if next, r := cur.checkOverwrite(now, &incoming); r != nil {
+			return next, r
+		}
+	}
+
 	incoming.Rule = *rule
 	incoming.Rule.DailyCap, incoming.Rule.Ceiling = 0, 0 // a request stores only who must approve
 	incoming.Amount, incoming.Total = max(incoming.Amount, v.Created), max(incoming.Total, v.InBudget)
@@ -125,6 +131,8 @@ func TerminalReason(r *ledger.Rejection) string {
 	switch {
 	case r.Code == ledger.Voided:
 		return Voided
+	case r.Code == ledger.BudgetChanged:
+		return outdated
 	case r.Code == ledger.Gone:
 		return "the order is archived"
 	case r.Code == ledger.BudgetIllegalState && r.State == ledger.BudgetClosed.String():

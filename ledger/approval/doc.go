@@ -8,7 +8,7 @@
 //	                     └── timeout ─────────▶ EXPIRED
 //
 // The command takes effect when the request becomes DONE. If the amount or the subject of an open request changes,
-// its approvals are void.
+// its approvals are void. No request may lose another change of the same settings; see overwrite.go.
 //
 // A rejected request can be resubmitted immediately with changes, or unchanged once it has expired or its proposer has
 // withdrawn it.

@@ -21,6 +21,11 @@ func TestApprovalsOfPolicies(t *testing.T) {
 	set(approval.Rule{Op: ledger.OpReverse, Roles: []string{"operator"}})
 	set(approval.Rule{Op: ledger.OpReverse, Currency: "JPY", Roles: []string{"approver"}})
 	b.open("approval?id=policy").has(t, "refund in JPY: 1 approval (approver) within")
+
+	withdrawal := &approval.Vote{Person: "ana", Version: 1, Rejects: true, Reason: "another idea"}
+	if _, err := w.Approvals.Vote(t.Context(), tenant, approval.PolicyID, withdrawal); err != nil {
+		t.Fatal(err)
+	}
 	set()
 	b.open("approval?id=policy").has(t, "only the requests of proposers need approval")
 }

@@ -44,9 +44,15 @@ func TestScenarioLimitsAndChannelsNeedApproval(t *testing.T) {
 			t.Errorf("%v, %v", res, err)
 		}
 
-		// A second change to the same limit replaces the first, and its author cannot approve it either.
+		// A second change to the same limit must wait until the first has ended, and its author cannot approve it either.
 		five, three := int64(5), int64(3)
 		old := waits(ana.UpdateLimit(ctx, &cofferv1.UpdateLimitRequest{Limit: "once", Max: &five}))
+		_, err = o.store.Limits.Update(ctx, "default", "once", limits.Change{Max: &three}, ledger.Caller{Person: "ben"})
+		storetest.WantCode(t, ledger.ApprovalIllegalState, err)
+
+		if _, err := ana.Reject(ctx, old.GetApprovalId(), old.GetVersion(), "three are enough"); err != nil {
+			t.Fatal(err)
+		}
 		_, err = o.store.Limits.Update(ctx, "default", "once", limits.Change{Max: &three}, ledger.Caller{Person: "ben"})
 		r = o.request(storetest.WantCode(t, ledger.ApprovalRequired, err).Approval)
 		if r.GetApprovalId() != old.GetApprovalId() || r.GetVersion() != old.GetVersion()+1 {

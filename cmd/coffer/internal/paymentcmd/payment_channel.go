@@ -121,6 +121,9 @@ func (p *channelSet) Run(c *cli.Context) error {
 			m.Secret = receiver.NewSecret()
 			got, err = s.SetChannel(ctx, m)
 		}
+		if m.GetSecret() != "" && client.ReasonOf(err) == ledger.ApprovalRequired {
+			c.Notef("once the request is approved, queries are signed with the secret %s, which is not shown again\n", m.GetSecret())
+		}
 		if err != nil {
 			return s.ExplainError(err)
 		}

@@ -21,7 +21,7 @@ type Approval struct {
 	List    approvalList      `cmd:"" help:"List approval requests."`
 	Get     approvalGet       `cmd:"" help:"Show an approval request and its history."`
 	Approve approvalApprove   `cmd:"" help:"Approve a request. It takes effect with the last required approval."`
-	Reject  approvalReject    `cmd:"" help:"Reject a request with a reason."`
+	Reject  approvalReject    `cmd:"" help:"Reject a request, or withdraw your own."`
 	Policy  approvalPolicyCmd `cmd:"" help:"Configure which operations require approval."`
 }
 

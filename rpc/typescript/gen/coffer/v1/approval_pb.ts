@@ -919,9 +919,9 @@ export const ApprovalService: GenService<{
    * Approve approves a request. The last required approval executes the command, and the response contains its result.
    * Approving a request that has already taken effect sets replayed.
    *
-   * Earlier approvals are void if the amount, the benefit or the budget's definition changes. Another proposal for the
-   * same limit replaces the open request. The same command reopens an expired request. A request is rejected if Resolve
-   * voids its command, or if at its last approval the budget is closed, the order archived or the benefit spent.
+   * Earlier approvals are void if the amount, the benefit or the budget's definition changes. The same command reopens an
+   * expired request. A request is rejected if Resolve voids its command, or if at its last approval the budget is closed, the
+   * order archived or the benefit spent. So is an update of a budget's discount, limits, alerts or over-commit after any change.
    *
    * @generated from rpc coffer.v1.ApprovalService.Approve
    */
