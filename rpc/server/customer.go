@@ -124,7 +124,9 @@ func (s *customerService) EraseCustomer(
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.EraseCustomerResponse{Erasure: s.erasureMessage(task, regions)}, nil
+
+	erasure, err := s.erasureMessage(ctx, task, regions)
+	return &cofferv1.EraseCustomerResponse{Erasure: erasure}, err
 }
 
 func (s *customerService) GetErasure(
@@ -139,11 +141,13 @@ func (s *customerService) GetErasure(
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetErasureResponse{Erasure: s.erasureMessage(task, regions)}, nil
+
+	erasure, err := s.erasureMessage(ctx, task, regions)
+	return &cofferv1.GetErasureResponse{Erasure: erasure}, err
 }
 
 // erasureMessage adds the regions and the old copies as they are now, so that a deleted copy leaves the list.
-func (s *customerService) erasureMessage(task *schema.Erasure, regions []string) *cofferv1.Erasure {
+func (s *customerService) erasureMessage(ctx context.Context, task *schema.Erasure, regions []string) (*cofferv1.Erasure, error) {
 	var copies []string
 	if s.oldCopies != nil {
 		copies = s.oldCopies()
@@ -156,10 +160,17 @@ func (s *customerService) erasureMessage(task *schema.Erasure, regions []string)
 	}
 	if !task.Ended.IsZero() {
 		m.State = cofferv1.ErasureState_ERASURE_STATE_COMPLETED
-	} else if len(task.Waiting) > 0 {
+		return m, nil
+	}
+
+	standby, err := s.store.Outbox.Quiet(ctx)
+	if standby {
+		m.WaitingFor = append(m.WaitingFor, "the store is in standby, until you run coffer cluster live")
+	}
+	if len(m.WaitingFor) > 0 {
 		m.State = cofferv1.ErasureState_ERASURE_STATE_WAITING
 	}
-	return m
+	return m, err
 }
 
 // Privacy returns the part of the store in which the console keeps what must stay out of the ledger. It checks no

@@ -25,7 +25,7 @@ func (r *run) subject() ledger.Attribute { return r.task.Values[0].Attribute }
 // NamesSame reports whether two attributes name the same person.
 func NamesSame(a, b ledger.Attribute) bool {
 	if a.IsAddress() {
-		return a.Name == b.Name && strings.EqualFold(a.Value, b.Value)
+		return a.Name == b.Name && strings.EqualFold(strings.TrimSpace(a.Value), strings.TrimSpace(b.Value))
 	}
 	return a == b
 }

@@ -77,6 +77,7 @@ func TestReplacedStoreIsListedAndDeleted(t *testing.T) {
 	s := dev(t, io.Discard, "--dir", dir)
 	s.advance(t, "40d")
 	contains(t, s.cli(t, "cluster", "status"), first, second, "in 30 days")
+	contains(t, s.cli(t, "customer", "erase", "c-16", "--id", "T-0"), "is WAITING", "waiting: the store is in standby")
 
 	s.cli(t, "cluster", "live")
 	contains(t, s.cli(t, "customer", "erase", "c-17", "--id", "T-1"), "not reached: the store that a restore has replaced, "+first, second)
