@@ -121,8 +121,3 @@ func (s *Store) Crowd(tenant string) (perSecond int) {
 	}
 	return (last.held + last.paidAfterPause + last.paidAtOnce) / int(censusPeriod.Seconds())
 }
-
-// hasNearCrowd reports whether a tenant has a crowd, and the engine is so near that a round trip costs little.
-func (s *Store) hasNearCrowd(tenant string) bool {
-	return s.Crowd(tenant) > 0 && s.Distance() < distantFrom
-}

@@ -113,6 +113,9 @@ func (d *hints) distance() time.Duration {
 // remote reports whether the engine is known to be reached over a network.
 func (d *hints) remote() bool { return d.roundTrip.Load() != 0 }
 
+// isNear reports whether the engine is remote, but a round trip to it costs less than a few reads.
+func (d *hints) isNear() bool { return d.remote() && d.distance() < distantFrom }
+
 func (d *hints) of(id ledger.BudgetID) hint {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -76,8 +76,9 @@
 //     takes one more, to route it; shared codes' budgets are cached.
 //   - A commit or release takes one more to find the order's buckets, which travel with a forwarded command. The node
 //     that ran the hold remembers them (open_carts.go).
-//   - While a tenant has a crowd (crowd.go), its views read at the last commit's version if that is at most 100 ms old. With a
-//     near engine they also issue no read that they may not need, so a customer without a wallet takes one more round trip.
+//   - While a tenant has a crowd (crowd.go), its views read at the last commit's version if that is at most 100 ms old.
+//   - With an engine that is under 2 ms away, the search for a customer's wallet issues no read that it may not need. A
+//     customer without a wallet, or with one from before format 11, then takes one more round trip.
 //   - A check or preview takes a fresh version, since a hot bucket would fail an old one's validation, and looks up its
 //     codes meanwhile. Its commit only records the guess. With a distant store, the next group of checks begins after a
 //     quarter of a round trip.

@@ -153,7 +153,7 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 		Outbox: outbox.New(database, caseStore, opt.EventSource),
 		db:     database, keys: &database.Keys, writer: opt.Writer, guesses: cmp.Or(opt.Guesses, coupon.DefaultGuessPolicy()),
 	}
-	s.SparesReads = s.hasNearCrowd
+	s.IsNear = s.hints.isNear
 	s.checks.byTenant = map[string]*checkQueue{}
 	s.Reconciler = reconciler.New(database, s.Cases, s.Outbox)
 	s.Reconciler.UseArchive(s.Views)

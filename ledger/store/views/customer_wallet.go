@@ -35,7 +35,7 @@ func (s *Views) ReadCustomerWallet(r kv.Reader, rows WalletRows, tenant, custome
 	fits := func(w *Budget) bool { return currency == "" || w.Currency == currency }
 	id := ledger.ParseBudget(tenant, customer)
 
-	waits := kv.IsSynchronous(r) || s.SparesReads != nil && s.SparesReads(tenant)
+	waits := kv.IsSynchronous(r) || s.IsNear != nil && s.IsNear()
 	linksRead := mayRead(waits, func() kv.Rows { return r.Range(s.keys.GoodwillWallets(tenant, customer), kv.RangeOptions{}) })
 	codesRead := mayRead(waits, func() kv.Rows {
 		return r.Range(s.keys.CodesOf(id, coupon.GiftCard).All(), kv.RangeOptions{Limit: maxCardCodes})

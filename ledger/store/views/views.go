@@ -16,9 +16,8 @@ import (
 
 // Views serves the store's read queries. It is safe for concurrent use.
 type Views struct {
-	// SparesReads, if not nil, reports whether a further round trip now costs a tenant less than a read that may not be
-	// needed. Set it before the first call.
-	SparesReads func(tenant string) bool
+	// IsNear, if not nil, reports whether a round trip costs less than a read that may not be needed. Set it before the first call.
+	IsNear func() bool
 
 	db    *db.DB
 	keys  *schema.Keys
