@@ -96,7 +96,7 @@ func checkRevenueOptions(m *cofferv1.ExportRequest) *ledger.Rejection {
 // May's journal entry, and May's own export would book those hours again.
 func errOpenPostings() *ledger.Rejection {
 	return &ledger.Rejection{
-		Code: ledger.InvalidArgument, Field: "period_end", Value: "unset",
+		Code: ledger.InvalidArgument, Field: "period_end",
 		Message: "is required for postings, because the current month is unfinished, and would be posted again when it has ended",
 		Instead: "name the last month or day to post, as with --month or --to",
 	}
