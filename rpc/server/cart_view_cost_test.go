@@ -107,7 +107,7 @@ func TestCostOfViewOnOneMachine(t *testing.T) {
 		name               string
 		reads, allocations int64
 	}{
-		{"with a wallet", 4, 210},
+		{"with a wallet", 3, 210},
 		{"without a wallet", 3, 150},
 	} {
 		s.view(t, shopper) // the node learns the code and the campaigns

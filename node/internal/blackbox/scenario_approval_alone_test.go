@@ -47,7 +47,7 @@ func TestScenarioRulesForMorePeopleThanThereAre(t *testing.T) {
 			{Operation: cofferv1.ApprovalOperation_APPROVAL_OPERATION_CLOSE, People: 3},
 			{Operation: cofferv1.ApprovalOperation_APPROVAL_OPERATION_FUND, Roles: []string{"operator"}},
 		}})
-		if d := o.refused(err, ledger.InvalidArgument); d.GetField() != "rules" || d.GetValue() != "3 people" || d.GetLimit() != "2, the number of other people who have a token with role operator" {
+		if d := o.refused(err, ledger.InvalidArgument); d.GetField() != "rules" || d.GetValue() != "3 people" || d.GetLimit() != "2, the number of other people who have a token with their name and role operator" {
 			t.Errorf("%v", d)
 		}
 	})
