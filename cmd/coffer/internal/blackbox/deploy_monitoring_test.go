@@ -124,7 +124,7 @@ func exposedAboutAnExpiredKey(t *testing.T) map[string]map[string]bool {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	monitor := newToken(t, file, "prometheus", "*", "monitor")
-	expired := newToken(t, file, "web", "shop", "service", "--person", "")
+	expired := strings.TrimSpace(must(t, "token", "new", "--id", "web", "--tenant", "shop", "--role", "service", "--file", file))
 	if err := os.WriteFile(file, []byte(readFile(t, file)+"    not_after: 2020-01-01T00:00:00Z\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
