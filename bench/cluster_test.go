@@ -100,7 +100,7 @@ func TestStoreCost(t *testing.T) {
 
 // Of ten checkouts only six hold a cart, so a cost per accepted hold would be 1.67 times too high.
 func TestStoreCostCountsEveryTask(t *testing.T) {
-	cfg := testConfig(t, "spread", "executor")
+	cfg := testConfig(t, "exhaust", "executor")
 	synctest.Test(t, func(t *testing.T) {
 		cluster := &fakeCluster{start: time.Now()}
 		var calls atomic.Int64
@@ -124,8 +124,8 @@ func TestStoreCostCountsEveryTask(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := r.Store; c.Tasks != 200 || r.Tasks != 200 || math.Abs(c.PerTask.Writes-3) > 1e-6 {
-			t.Errorf("%d tasks cost %+v, want 200 tasks of 3 writes", r.Tasks, c)
+		if c := r.Store; c.Tasks != r.Tasks || c.Tasks != uint64(calls.Load()) || math.Abs(c.PerTask.Writes-3) > 1e-6 {
+			t.Errorf("%d tasks cost %+v, want 3 writes for each", r.Tasks, c)
 		}
 	})
 }
