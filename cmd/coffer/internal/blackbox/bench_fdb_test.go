@@ -21,7 +21,7 @@ func TestBenchAtADistance(t *testing.T) {
 		t.Errorf("a reserve took %.3f s, less than a read and a commit at that distance", r.Latency.P50)
 	}
 	// Each order reads and writes at least its reservation, but the idle rate is an estimate.
-	if c := r.Store; c == nil || c.Orders != 1000 || c.PerOrder.Reads < 0.5 || c.PerOrder.Writes < 0.5 || c.PerOrder.BytesWritten < 50 || c.Idle.Reads == 0 {
+	if c := r.Store; c == nil || c.Tasks != 1000 || c.PerTask.Reads < 0.5 || c.PerTask.Writes < 0.5 || c.PerTask.BytesWritten < 50 || c.Idle.Reads == 0 {
 		t.Errorf("cost %+v", c)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
@@ -38,7 +38,7 @@ func TestBenchWithTwoCopies(t *testing.T) {
 		"--tasks", "100", "--callers", "4", "--duration", "1m", "--json"))
 
 	contains(t, r.Conditions.Engine, "two copies")
-	if r.Store == nil || r.Store.Orders != 100 {
+	if r.Store == nil || r.Store.Tasks != 100 {
 		t.Fatalf("the cost is %+v, want that of 100 carts", r.Store)
 	}
 	if runtime.GOOS == "linux" && r.Store.Idle.CPUSeconds == 0 {
