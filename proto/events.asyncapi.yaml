@@ -187,7 +187,7 @@ components:
         - {const: coffer.job.released.v1, description: "The hold was released."}
         - {const: coffer.job.settled.v1, description: "The job's actual cost was paid from its hold."}
         - {const: coffer.limit.threshold_reached.v1, description: "A subject reached one of a limit's alert percentages for the first time in a period. The Milestone names the order or job that raised the usage, whose attributes identify the subject."}
-        - {const: coffer.order.owed.v1, description: "What an order with priced lines owes its customer has changed. amount_minor is the new amount, and is absent once nothing is owed."}
+        - {const: coffer.order.owed.v1, description: "What an order owes its customer has changed. amount_minor is the new amount, and is absent once nothing is owed."}
         - {const: coffer.order.paid.v1, description: "A commit of the whole order, a payment or a fact bought a revision. A paid edit is another event."}
         - {const: coffer.order.refund_undone.v1, description: "A RefundOrder was undone. A share that can be taken back only later follows in an event of its own."}
         - {const: coffer.order.refunded.v1, description: "A RefundOrder other than a payout was applied. A share that can return only later follows in an event of its own."}
@@ -268,7 +268,7 @@ components:
         revision: {type: string, description: "The revision that was paid, released or refunded, or that the payment is for; 0 if there is none."}
         payment_id: {type: string, description: "The payment, if it is known."}
         refund_id: {type: string, description: "The refund."}
-        amount_minor: {type: string, description: "The amount of a payment, also of the one that has paid an order with a total, or what an order owes."}
+        amount_minor: {type: string, description: "The amount of a payment, also of the one that has paid an order, or what an order owes."}
         currency: {type: string, description: "The currency of amount_minor and total_minor."}
         total_minor: {type: string, description: "The total of the revision that was paid, if it states one."}
         benefits:

@@ -110,7 +110,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         attempt:
-          description: The attempt, for Commit, Extend, Release and Reclaim of this benefit alone. Refunds do not need it.
+          description: The attempt, which Commit, Extend, Release and Reclaim of a reservation take. Refunds do not need it.
           type: integer
         benefit_key:
           type: string
@@ -538,7 +538,7 @@ components:
       properties:
         amount_minor:
           description: |-
-            The amount that your provider has charged. Required if the order has a total.
+            The amount that your provider has charged. Required for an order.
 
             A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
           example: "1250"
@@ -548,14 +548,14 @@ components:
           description: |-
             The payment provider whose statements must list the payment, if you import statements. It requires payment_id.
 
-            If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel that you name.
+            Closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel that you name.
           maxLength: 128
           type: string
         collect_by_time:
           description: |-
             The date by which you collect the rest, as with cash on delivery or an invoice. The order then ships without a payment. Send it with revision and with amount_minor 0, and without paid and payment_id. Commit each collection later, under its own payment_id.
 
-            The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date counts, and may be up to a year ahead. An edit needs its own date.
+            If the revision is paid already, the call only sets the date. The furthest date counts, and may be up to a year ahead. An edit needs its own date.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -579,7 +579,7 @@ components:
           type: boolean
         payment_id:
           description: |-
-            Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order has a total, unless amount_minor is 0.
+            Your provider's id for the payment, by which Coffer recognizes a repeat. Required for an order, unless amount_minor is 0.
 
             A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid set to false.
           maxLength: 128
@@ -591,9 +591,9 @@ components:
           type: object
         revision:
           description: |-
-            The revision that the customer has paid for. Take it from the payment, because the cart may have changed since. Required if the order has a total.
+            The revision that the customer has paid for. Take it from the payment, because the cart may have changed since. Required for an order.
 
-            Without a total, 0 means the revision that the payment is already bound to, or else the current revision. Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an unfinished payment of that revision.
+            Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an unfinished payment of that revision.
 
             If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the later revision lowers or removes anything, the payment discards that revision. The campaign's late_commit policy then decides whether the payment may spend the money that the revision had released. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
 
@@ -1521,14 +1521,14 @@ components:
           type: boolean
         lines:
           description: |-
-            The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+            The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. In an edit, Coffer adds the fees of earlier returns to the total.
 
             In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note. If nothing is due, commit with an amount of 0.
           items:
             $ref: '#/components/schemas/PricedLine'
           type: array
         minimum_charge_minor:
-          description: If positive, the up_to benefits pay all of the total, or leave at least this much due. It requires a total.
+          description: If positive, the up_to benefits pay all of the total, or leave at least this much due.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -1548,7 +1548,10 @@ components:
           pattern: ^[0-9]+$
           type: string
         total_minor:
-          description: The order's price in currency, with tax and shipping, before the listed benefits and without what was refunded. With it, the response says what is due, and up_to benefits take at most what the other benefits and the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not count towards it.
+          description: |-
+            The order's price in currency, with tax and shipping, before the listed benefits and without what was refunded. The response says what is due, and up_to benefits take at most what the other benefits and the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not count towards it.
+
+            Required unless lines is set. A total alone becomes one line with the id "order", which no quote can divide.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -1762,12 +1765,12 @@ components:
         currency:
           type: string
         difference_minor:
-          description: How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0, as without a total.
+          description: How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         due_minor:
-          description: 'The amount to charge: the total, less the benefits and the payments that stand. It is never negative, and expiry does not change it. Unset without a total, or if the amount of a payment or a refund is unknown.'
+          description: 'The amount to charge: the total, less the benefits and the payments that stand. It is never negative, and expiry does not change it. Unset without total_minor, or if the amount of a payment or a refund is unknown.'
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -1775,12 +1778,12 @@ components:
           description: True if the revision's holds have expired or returned. Hold a new revision before you charge the customer.
           type: boolean
         note:
-          description: Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include refunds. Empty otherwise.
+          description: Why a payment did not spend all of its revision, which amounts of a HoldOrder were taken to include refunds, or which reservation shares the order's id. Empty otherwise.
           type: string
         order_id:
           type: string
         owed_minor:
-          description: What the customer is still owed for returns and goodwill. It is 0 without priced lines.
+          description: What the customer is still owed for returns and goodwill.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -1803,7 +1806,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         total_minor:
-          description: The total of the revision, less later refunds, and its currency. Unset if the revision states none.
+          description: The total of the revision, less later refunds, and its currency. Reservations need none.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -1957,7 +1960,7 @@ components:
         - ORDER_STATUS_REFUNDED
       type: string
     OrderVerdict:
-      description: OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are spent and the payments that stand. Without a total, it follows the note and the refunds.
+      description: OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are spent and the payments that stand.
       enum:
         - ORDER_VERDICT_UNSPECIFIED
         - ORDER_VERDICT_UNPAID
@@ -2126,7 +2129,7 @@ components:
             $ref: '#/components/schemas/QuoteFunder'
           type: array
         lines:
-          description: The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount. Required, except in a cart with priced lines.
+          description: The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount. Required, except in HoldOrder.
           items:
             $ref: '#/components/schemas/QuoteLine'
           type: array
@@ -2204,9 +2207,9 @@ components:
           type: string
         everything:
           description: |-
-            Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and report the payout separately.
+            Returns the whole order, including shipping. It cannot be combined with lines, amounts_minor or payment_id.
 
-            The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. An order with priced lines then owes the customer's money. If you do send payment_id or keep_wallets, Coffer assumes that this money has already gone back.
+            The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The order then owes the customer's money, so report the payout separately.
 
             While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report one late.
           type: boolean
@@ -2219,7 +2222,7 @@ components:
           description: |-
             The part of the returned lines' price that you keep, such as a restocking fee.
 
-            The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit. It stays in the order's total, and requires priced lines.
+            The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit. It stays in the order's total.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -2251,21 +2254,15 @@ components:
           description: |-
             An amount that you want to give back although no goods come back. The order then owes this amount.
 
-            Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
+            Goodwill lowers the order's total and the lines' money shares. It cannot be combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         keep_wallets:
-          description: |-
-            If everything is set, leaves gift cards and store credit spent.
-
-            It says that only the bank payment has gone back. For a chargeback, prefer ReversePayment. If the request has payment_id and another payment stands, only the benefits that the named payment bought return.
+          description: A new refund that sets this field is rejected with INVALID_ARGUMENT, unless it is the repair of a case. If a payment has gone back and gift cards are to stay spent, call ReversePayment.
           type: boolean
         lines:
-          description: |-
-            The units that have come back. The order's total falls by their price, each benefit gets its share back, and the order owes the rest to the customer.
-
-            On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.
+          description: The units that have come back. The order's total falls by their price, each benefit gets its share back, and the order owes the rest to the customer.
           items:
             $ref: '#/components/schemas/RefundLine'
           type: array
@@ -2278,8 +2275,6 @@ components:
             For a payout, the amount that your provider has refunded. Give the payout a refund_id of its own, so that you can undo the payout alone.
 
             An amount above 0 requires payment_id, and no amount can be combined with everything. A payout leaves the order's total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
-
-            On an order without priced lines, the total falls by this amount and the benefits' shares. If the request refunds nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a partial capture. If you refund lines without this amount, Coffer cannot say what is due for an edit until you repeat the refund with the amount.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -2287,7 +2282,7 @@ components:
           description: |-
             For a payout, the payment that your provider has refunded.
 
-            A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment returns no benefit.
+            A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and opens a case if it still does not fit after facts.deadline.
           maxLength: 128
           type: string
         reason:
@@ -3402,11 +3397,13 @@ paths:
       description: |-
         CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds. Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
+        The request must have revision and amount_minor, and payment_id unless the amount is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
 
         If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is the default. While a hold lasts, the order can spend a gift card or code that has since expired, or a coupon that was revoked.
 
         A repeat spends nothing more, and returns the order's current verdict.
+
+        For an id with reservations, the call commits each of them. It compares no payment, and returns no verdict.
       operationId: commitOrder
       requestBody:
         content:
@@ -3429,7 +3426,7 @@ paths:
   /coffer.v1.ReservationService/GetOrder:
     post:
       description: |-
-        GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the order, or to find out whether to ship and what you still owe.
+        GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the order, or to find out whether to ship and what you still owe. For an id with reservations, it lists them, and has no verdict.
 
         An unknown order is rejected with RESERVATION_NOT_FOUND.
       operationId: getOrder
@@ -3483,7 +3480,9 @@ paths:
   /coffer.v1.ReservationService/HoldOrder:
     post:
       description: |-
-        HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision after each change. If the request has lines or a total, the response has the amount to charge.
+        HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision after each change. The request must have lines or a total, and the response has the amount to charge.
+
+        While a reservation under the same id has money held or spent, a new revision is rejected with ILLEGAL_STATE.
 
         If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
 
@@ -3551,7 +3550,7 @@ paths:
 
         An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
 
-        Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without lines, the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
+        For an id with reservations, everything refunds each of them, and undo takes that refund back. Any other refund is rejected with ILLEGAL_STATE; call Reverse instead.
       operationId: refundOrder
       requestBody:
         content:
@@ -3579,6 +3578,8 @@ paths:
         The holds return even if a payment is in flight.
 
         The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call RefundOrder and set everything.
+
+        For an id with reservations, the call releases each of them.
       operationId: releaseOrder
       requestBody:
         content:
@@ -3607,9 +3608,11 @@ paths:
 
         If the order has no other payment, its verdict is UNDERPAID while a gift card or store credit stays spent. Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that revision's benefits are not spent: the payment is compared with the revision that was paid first.
 
-        If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid out in full opens a case, because the customer has the money twice.
+        If the order owes money, a reversal lowers that debt first. Reversing a payment that you have paid out in full opens a case, because the customer has the money twice.
 
         If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then counts as gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected with FACT_ILLEGAL_STATE while the request for approval is open.
+
+        Reservations have no payments, so the call is rejected for them with ILLEGAL_STATE.
       operationId: reversePayment
       requestBody:
         content:

@@ -585,7 +585,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         attempt:
-          description: The attempt, for Commit, Extend, Release and Reclaim of this benefit alone. Refunds do not need it.
+          description: The attempt, which Commit, Extend, Release and Reclaim of a reservation take. Refunds do not need it.
           type: integer
         benefit_key:
           type: string
@@ -1090,10 +1090,7 @@ components:
         quote:
           allOf:
             - $ref: '#/components/schemas/Quote'
-          description: |-
-            The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If unset, an earlier quote is kept and scaled to the amount. A cart with priced lines needs a quote only to name funders, or to divide a discount itself.
-
-            Without priced lines, send a quote with every revision, and quote a gift card at the prices after discounts.
+          description: The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If unset, an earlier quote is kept and scaled to the amount. You need a quote only to name funders, or to divide a discount yourself. If the request has a total alone, the quote can have only an id and funders.
         up_to:
           description: 'If true, amount_minor is a maximum: the benefit takes as much of it as the budget and its limits allow. A new benefit is rejected if nothing is left.'
           type: boolean
@@ -2002,7 +1999,7 @@ components:
       properties:
         amount_minor:
           description: |-
-            The amount that your provider has charged. Required if the order has a total.
+            The amount that your provider has charged. Required for an order.
 
             A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
           example: "1250"
@@ -2012,14 +2009,14 @@ components:
           description: |-
             The payment provider whose statements must list the payment, if you import statements. It requires payment_id.
 
-            If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel that you name.
+            Closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel that you name.
           maxLength: 128
           type: string
         collect_by_time:
           description: |-
             The date by which you collect the rest, as with cash on delivery or an invoice. The order then ships without a payment. Send it with revision and with amount_minor 0, and without paid and payment_id. Commit each collection later, under its own payment_id.
 
-            The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date counts, and may be up to a year ahead. An edit needs its own date.
+            If the revision is paid already, the call only sets the date. The furthest date counts, and may be up to a year ahead. An edit needs its own date.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -2043,7 +2040,7 @@ components:
           type: boolean
         payment_id:
           description: |-
-            Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order has a total, unless amount_minor is 0.
+            Your provider's id for the payment, by which Coffer recognizes a repeat. Required for an order, unless amount_minor is 0.
 
             A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid set to false.
           maxLength: 128
@@ -2055,9 +2052,9 @@ components:
           type: object
         revision:
           description: |-
-            The revision that the customer has paid for. Take it from the payment, because the cart may have changed since. Required if the order has a total.
+            The revision that the customer has paid for. Take it from the payment, because the cart may have changed since. Required for an order.
 
-            Without a total, 0 means the revision that the payment is already bound to, or else the current revision. Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an unfinished payment of that revision.
+            Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an unfinished payment of that revision.
 
             If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the later revision lowers or removes anything, the payment discards that revision. The campaign's late_commit policy then decides whether the payment may spend the money that the revision had released. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
 
@@ -5012,14 +5009,14 @@ components:
           type: boolean
         lines:
           description: |-
-            The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+            The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. In an edit, Coffer adds the fees of earlier returns to the total.
 
             In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note. If nothing is due, commit with an amount of 0.
           items:
             $ref: '#/components/schemas/PricedLine'
           type: array
         minimum_charge_minor:
-          description: If positive, the up_to benefits pay all of the total, or leave at least this much due. It requires a total.
+          description: If positive, the up_to benefits pay all of the total, or leave at least this much due.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -5039,7 +5036,10 @@ components:
           pattern: ^[0-9]+$
           type: string
         total_minor:
-          description: The order's price in currency, with tax and shipping, before the listed benefits and without what was refunded. With it, the response says what is due, and up_to benefits take at most what the other benefits and the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not count towards it.
+          description: |-
+            The order's price in currency, with tax and shipping, before the listed benefits and without what was refunded. The response says what is due, and up_to benefits take at most what the other benefits and the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not count towards it.
+
+            Required unless lines is set. A total alone becomes one line with the id "order", which no quote can divide.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -6850,12 +6850,12 @@ components:
         currency:
           type: string
         difference_minor:
-          description: How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0, as without a total.
+          description: How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         due_minor:
-          description: 'The amount to charge: the total, less the benefits and the payments that stand. It is never negative, and expiry does not change it. Unset without a total, or if the amount of a payment or a refund is unknown.'
+          description: 'The amount to charge: the total, less the benefits and the payments that stand. It is never negative, and expiry does not change it. Unset without total_minor, or if the amount of a payment or a refund is unknown.'
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -6863,12 +6863,12 @@ components:
           description: True if the revision's holds have expired or returned. Hold a new revision before you charge the customer.
           type: boolean
         note:
-          description: Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include refunds. Empty otherwise.
+          description: Why a payment did not spend all of its revision, which amounts of a HoldOrder were taken to include refunds, or which reservation shares the order's id. Empty otherwise.
           type: string
         order_id:
           type: string
         owed_minor:
-          description: What the customer is still owed for returns and goodwill. It is 0 without priced lines.
+          description: What the customer is still owed for returns and goodwill.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -6893,7 +6893,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         total_minor:
-          description: The total of the revision, less later refunds, and its currency. Unset if the revision states none.
+          description: The total of the revision, less later refunds, and its currency. Reservations need none.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -7085,7 +7085,7 @@ components:
         returned:
           allOf:
             - $ref: '#/components/schemas/OrderReturn'
-          description: Set for a return or goodwill on an order with priced lines.
+          description: Set for a return or goodwill.
         reversal:
           description: True if only the payment has gone back, so that the order's total stays.
           type: boolean
@@ -7293,7 +7293,7 @@ components:
           type: string
       type: object
     PaidOrder:
-      description: PaidOrder is the current state of an order that has been paid. An order without a total has no currency or amounts.
+      description: PaidOrder is the current state of an order that has been paid. Reservations that were committed together may be listed too, without a verdict.
       properties:
         currency:
           type: string
@@ -7861,7 +7861,7 @@ components:
             $ref: '#/components/schemas/QuoteFunder'
           type: array
         lines:
-          description: The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount. Required, except in a cart with priced lines.
+          description: The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount. Required, except in HoldOrder.
           items:
             $ref: '#/components/schemas/QuoteLine'
           type: array
@@ -8231,9 +8231,9 @@ components:
           type: string
         everything:
           description: |-
-            Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and report the payout separately.
+            Returns the whole order, including shipping. It cannot be combined with lines, amounts_minor or payment_id.
 
-            The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. An order with priced lines then owes the customer's money. If you do send payment_id or keep_wallets, Coffer assumes that this money has already gone back.
+            The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The order then owes the customer's money, so report the payout separately.
 
             While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report one late.
           type: boolean
@@ -8246,7 +8246,7 @@ components:
           description: |-
             The part of the returned lines' price that you keep, such as a restocking fee.
 
-            The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit. It stays in the order's total, and requires priced lines.
+            The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit. It stays in the order's total.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -8278,21 +8278,15 @@ components:
           description: |-
             An amount that you want to give back although no goods come back. The order then owes this amount.
 
-            Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
+            Goodwill lowers the order's total and the lines' money shares. It cannot be combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         keep_wallets:
-          description: |-
-            If everything is set, leaves gift cards and store credit spent.
-
-            It says that only the bank payment has gone back. For a chargeback, prefer ReversePayment. If the request has payment_id and another payment stands, only the benefits that the named payment bought return.
+          description: A new refund that sets this field is rejected with INVALID_ARGUMENT, unless it is the repair of a case. If a payment has gone back and gift cards are to stay spent, call ReversePayment.
           type: boolean
         lines:
-          description: |-
-            The units that have come back. The order's total falls by their price, each benefit gets its share back, and the order owes the rest to the customer.
-
-            On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.
+          description: The units that have come back. The order's total falls by their price, each benefit gets its share back, and the order owes the rest to the customer.
           items:
             $ref: '#/components/schemas/RefundLine'
           type: array
@@ -8305,8 +8299,6 @@ components:
             For a payout, the amount that your provider has refunded. Give the payout a refund_id of its own, so that you can undo the payout alone.
 
             An amount above 0 requires payment_id, and no amount can be combined with everything. A payout leaves the order's total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond what is owed, or before its return, leaves the order UNDERPAID.
-
-            On an order without priced lines, the total falls by this amount and the benefits' shares. If the request refunds nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a partial capture. If you refund lines without this amount, Coffer cannot say what is due for an edit until you repeat the refund with the amount.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -8314,7 +8306,7 @@ components:
           description: |-
             For a payout, the payment that your provider has refunded.
 
-            A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment returns no benefit.
+            A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and opens a case if it still does not fit after facts.deadline.
           maxLength: 128
           type: string
         reason:
@@ -15459,10 +15451,7 @@ paths:
         - ReportService
   /coffer.v1.ReservationService/Commit:
     post:
-      description: |-
-        Commit spends all or part of a hold.
-
-        It is refused while the order has a total with money due. Call CommitOrder then.
+      description: Commit spends all or part of a reservation's hold. For an order, call CommitOrder.
       operationId: ReservationCommit
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -15489,11 +15478,13 @@ paths:
       description: |-
         CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds. Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
+        The request must have revision and amount_minor, and payment_id unless the amount is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
 
         If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is the default. While a hold lasts, the order can spend a gift card or code that has since expired, or a coupon that was revoked.
 
         A repeat spends nothing more, and returns the order's current verdict.
+
+        For an id with reservations, the call commits each of them. It compares no payment, and returns no verdict.
       operationId: ReservationCommitOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -15571,7 +15562,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Extend:
     post:
-      description: Extend postpones the expiry of a hold.
+      description: Extend postpones the expiry of a reservation's hold. For an order, hold the cart again.
       operationId: ReservationExtend
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -15620,7 +15611,7 @@ paths:
   /coffer.v1.ReservationService/GetOrder:
     post:
       description: |-
-        GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the order, or to find out whether to ship and what you still owe.
+        GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the order, or to find out whether to ship and what you still owe. For an id with reservations, it lists them, and has no verdict.
 
         An unknown order is rejected with RESERVATION_NOT_FOUND.
       operationId: ReservationGetOrder
@@ -15701,7 +15692,9 @@ paths:
   /coffer.v1.ReservationService/HoldOrder:
     post:
       description: |-
-        HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision after each change. If the request has lines or a total, the response has the amount to charge.
+        HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision after each change. The request must have lines or a total, and the response has the amount to charge.
+
+        While a reservation under the same id has money held or spent, a new revision is rejected with ILLEGAL_STATE.
 
         If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
 
@@ -15881,9 +15874,7 @@ paths:
   /coffer.v1.ReservationService/Reclaim:
     post:
       description: |-
-        Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it when an order is paid after its hold has ended.
-
-        Report the payment first. An order whose total has money due stays unpaid until then. On an unpaid order without a total, operation_id counts as the payment's id, so a payment with another id would look like a second payment.
+        Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it when a purchase is paid after its reservation's hold has ended. For an order, call CommitOrder.
 
         If the benefit has a LATE_COMMIT case, a reclaim of the amount under the commit's payment id, or without an id, counts as the repair. After the repair, that reclaim is rejected with ILLEGAL_STATE. A reclaim under another id leaves the case open while a part of the hold is left. If it was for the same payment, reclaim any rest and close the case without a repair.
       operationId: ReservationReclaim
@@ -15916,7 +15907,7 @@ paths:
 
         An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
 
-        Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without lines, the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
+        For an id with reservations, everything refunds each of them, and undo takes that refund back. Any other refund is rejected with ILLEGAL_STATE; call Reverse instead.
       operationId: ReservationRefundOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -15940,7 +15931,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Reinstate:
     post:
-      description: Reinstate undoes a refund that was cancelled.
+      description: Reinstate undoes a reservation's refund that was cancelled. For an order, call RefundOrder and set undo.
       operationId: ReservationReinstate
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -15964,7 +15955,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Release:
     post:
-      description: Release returns a hold to its budget. If Release arrives before Reserve, the Reserve is rejected.
+      description: Release returns a reservation's hold to its budget. If Release arrives before Reserve, the Reserve is rejected. For an order, hold the cart again without the benefit, or call ReleaseOrder.
       operationId: ReservationRelease
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -15994,6 +15985,8 @@ paths:
         The holds return even if a payment is in flight.
 
         The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call RefundOrder and set everything.
+
+        For an id with reservations, the call releases each of them.
       operationId: ReservationReleaseOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -16018,11 +16011,11 @@ paths:
   /coffer.v1.ReservationService/Reserve:
     post:
       description: |-
-        Reserve holds an amount of a budget for one benefit of one order.
+        Reserve holds an amount of a budget or wallet, for a caller that keeps its own orders. It is the fastest way to hold money. A reservation has no verdict, payments, facts or reconciliation.
 
-        If the order has never had a HoldOrder, a reserve that arrives after the payment's success opens a case when it expires. On such an order, only a limit per customer stops one code under two benefit keys, and a zero-cost use returns only with its own refund or a cancellation fact.
+        A coupon gives one id one discount, so a code that the id uses under another benefit key is rejected.
 
-        On a cart, the commands for one benefit amend the current revision. A registered payment in flight still buys a benefit that you release.
+        Do not reserve under the id of an order. The order takes no part of the reservation, and its verdict is REVIEW while the reservation has money held or spent.
       operationId: ReservationReserve
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -16070,10 +16063,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Reverse:
     post:
-      description: |-
-        Reverse refunds all or part of the committed amount.
-
-        It is rejected while an edit of the benefit is held.
+      description: Reverse refunds all or part of what a reservation has spent. For an order, call RefundOrder.
       operationId: ReservationReverse
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -16104,9 +16094,11 @@ paths:
 
         If the order has no other payment, its verdict is UNDERPAID while a gift card or store credit stays spent. Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that revision's benefits are not spent: the payment is compared with the revision that was paid first.
 
-        If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid out in full opens a case, because the customer has the money twice.
+        If the order owes money, a reversal lowers that debt first. Reversing a payment that you have paid out in full opens a case, because the customer has the money twice.
 
         If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then counts as gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected with FACT_ILLEGAL_STATE while the request for approval is open.
+
+        Reservations have no payments, so the call is rejected for them with ILLEGAL_STATE.
       operationId: ReservationReversePayment
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -16279,9 +16271,9 @@ paths:
 
         The commands hold_order and reserve commit on confirm, and release on cancel. Their ttl must outlast the saga, unless the budget accepts late commits. The commands commit_order, commit and charge refund on cancel. The command release_order must be final.
 
-        hold_order takes the fields of HoldOrder, with revision 1 by default, but no lines, total or codes, because a saga stores its inputs. Hold such a cart before the saga starts. The result has the sum in amount_minor, and each amount in benefits. reserve also takes wallet, up_to and zero_cost, but no code. A quote may come from an earlier step, as in ${price.quote}.
+        hold_order makes reservations, all or none, which have no verdict. It takes the fields of HoldOrder, with revision 1 by default, but no lines, total or codes, because a saga stores its inputs. For a verdict, hold the cart before the saga starts, and commit it with commit_order. The result has the sum in amount_minor, and each amount in benefits. reserve also takes wallet, up_to and zero_cost, but no code. A quote may come from an earlier step, as in ${price.quote}.
 
-        commit_order takes revision. With paid, commit_order or the confirm of hold_order reports a payment, and is never rejected. If the order has a total, the step counts as the payment of what its revision had due, so do not report that payment again. It then requires revision, unless HoldOrder has made the order's only one. Its cancel reverses the payment. While the order is underpaid, commit_order counts as a step that does not respond, so no later step ships it.
+        commit_order takes revision. With paid, commit_order or the confirm of hold_order is never rejected. On an order, the step counts as the payment of what its revision had due, so do not report that payment again. It then requires revision, unless HoldOrder has made the order's only one. Its cancel reverses the payment. While the order is underpaid, commit_order counts as a step that does not respond, so no later step ships it.
 
         If a step is rejected, running steps finish before earlier steps are cancelled. A step that never responds is cancelled too. If that step is final, the other steps are cancelled, and the saga is STUCK.
 
@@ -16699,7 +16691,9 @@ tags:
       If damage to the store removes a ledger entry, its partition stops there, even after an operator has acknowledged the damage. An unreadable outbox row of a batch with many wallets stops all 16 partitions.
     name: SinkService
   - description: |-
-      ReservationService spends budgets on the benefits of orders, such as coupons. PriceCart shows what a cart costs. HoldCart holds its benefits, which are then committed, released or left to expire. RefundOrder returns what was spent. Reserve, Commit, Release and Reverse hold and spend one benefit.
+      ReservationService spends budgets on the benefits of orders, such as coupons. PriceCart shows what a cart costs. HoldCart holds its benefits, which are then committed, released or left to expire. RefundOrder returns what was spent.
+
+      An order has priced lines. Only an order has a verdict, payments, facts and reconciliation. If you keep your own orders, use reservations instead: Reserve, Commit, Release and Reverse each move one amount. Use an id for an order or for reservations, not for both. A new command on one benefit of an order is rejected with ILLEGAL_STATE.
 
       Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id. The repeat moves no more money, and returns the order's current state, which may differ from the first response. HoldCart has no such key: each call replaces the cart, even if it arrives late.
 

@@ -147,10 +147,11 @@ func (OrderStatus) EnumDescriptor() ([]byte, []int) {
 }
 
 // OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are
-// spent and the payments that stand. Without a total, it follows the note and the refunds.
+// spent and the payments that stand.
 type OrderVerdict int32
 
 const (
+	// The id has reservations, which have no verdict.
 	OrderVerdict_ORDER_VERDICT_UNSPECIFIED OrderVerdict = 0
 	// Nothing is paid, or all has gone back with a payment.
 	OrderVerdict_ORDER_VERDICT_UNPAID OrderVerdict = 1
@@ -161,10 +162,10 @@ const (
 	OrderVerdict_ORDER_VERDICT_UNDERPAID OrderVerdict = 3
 	// The customer has given too much. Pay the difference back, and report that with ReversePayment.
 	OrderVerdict_ORDER_VERDICT_OVERPAID OrderVerdict = 4
-	// The whole order is refunded. With priced lines, only shipping and fees are left, and money may still be owed.
+	// The whole order is refunded. Only shipping and fees are left, and money may still be owed.
 	OrderVerdict_ORDER_VERDICT_REFUNDED OrderVerdict = 5
-	// Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being changed or
-	// is archived.
+	// Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being changed, is
+	// archived, or shares its id with a reservation.
 	OrderVerdict_ORDER_VERDICT_REVIEW OrderVerdict = 6
 )
 
@@ -530,17 +531,19 @@ type HoldOrderRequest struct {
 	// If positive, the most that the up_to benefits take together, in the order listed. One whose share is 0 is left out.
 	UpToTotalMinor int64 `protobuf:"varint,8,opt,name=up_to_total_minor,json=upToTotalMinor,proto3" json:"up_to_total_minor,omitempty"`
 	// The order's price in currency, with tax and shipping, before the listed benefits and without what was refunded.
-	// With it, the response says what is due, and up_to benefits take at most what the other benefits and the payments
-	// leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not count towards it.
+	// The response says what is due, and up_to benefits take at most what the other benefits and the payments leave. A
+	// total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not count towards it.
+	//
+	// Required unless lines is set. A total alone becomes one line with the id "order", which no quote can divide.
 	TotalMinor *int64 `protobuf:"varint,9,opt,name=total_minor,json=totalMinor,proto3,oneof" json:"total_minor,omitempty"`
 	// The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their
-	// sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has lines if, and
-	// only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+	// sum. Coffer divides the benefits over the lines, so that a return can say who gets what. In an edit, Coffer adds the
+	// fees of earlier returns to the total.
 	//
 	// In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note. If
 	// nothing is due, commit with an amount of 0.
 	Lines []*PricedLine `protobuf:"bytes,10,rep,name=lines,proto3" json:"lines,omitempty"`
-	// If positive, the up_to benefits pay all of the total, or leave at least this much due. It requires a total.
+	// If positive, the up_to benefits pay all of the total, or leave at least this much due.
 	MinimumChargeMinor int64 `protobuf:"varint,11,opt,name=minimum_charge_minor,json=minimumChargeMinor,proto3" json:"minimum_charge_minor,omitempty"`
 	// Marks a revision that HoldCart has made. Only a call that is resent after a restore may set it.
 	FromCart bool `protobuf:"varint,12,opt,name=from_cart,json=fromCart,proto3" json:"from_cart,omitempty"`
@@ -783,10 +786,8 @@ type CartBenefit struct {
 	// If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
 	ZeroCost bool `protobuf:"varint,7,opt,name=zero_cost,json=zeroCost,proto3" json:"zero_cost,omitempty"`
 	// The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If unset,
-	// an earlier quote is kept and scaled to the amount. A cart with priced lines needs a quote only to name funders, or
-	// to divide a discount itself.
-	//
-	// Without priced lines, send a quote with every revision, and quote a gift card at the prices after discounts.
+	// an earlier quote is kept and scaled to the amount. You need a quote only to name funders, or to divide a discount
+	// yourself. If the request has a total alone, the quote can have only an id and funders.
 	Quote *Quote `protobuf:"bytes,8,opt,name=quote,proto3" json:"quote,omitempty"`
 	// The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the benefit; it
 	// counts as one use. A different code replaces the hold.
@@ -957,10 +958,9 @@ type CommitOrderRequest struct {
 	// Your own id for the order.
 	OrderId string `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// The revision that the customer has paid for. Take it from the payment, because the cart may have changed since.
-	// Required if the order has a total.
+	// Required for an order.
 	//
-	// Without a total, 0 means the revision that the payment is already bound to, or else the current revision. Without
-	// paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an
+	// Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an
 	// unfinished payment of that revision.
 	//
 	// If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the
@@ -972,8 +972,8 @@ type CommitOrderRequest struct {
 	// revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and opens a case
 	// after facts.deadline.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order has a total, unless
-	// amount_minor is 0.
+	// Your provider's id for the payment, by which Coffer recognizes a repeat. Required for an order, unless amount_minor
+	// is 0.
 	//
 	// A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid order
 	// and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid set to false.
@@ -987,7 +987,7 @@ type CommitOrderRequest struct {
 	// late_commit policy decides whether the call may still spend that amount.
 	// If anything is missing, a case opens, and Order.note says why. The request must have no quotes.
 	Paid bool `protobuf:"varint,5,opt,name=paid,proto3" json:"paid,omitempty"`
-	// The amount that your provider has charged. Required if the order has a total.
+	// The amount that your provider has charged. Required for an order.
 	//
 	// A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected with
 	// PAYMENT_TOO_LOW.
@@ -996,15 +996,15 @@ type CommitOrderRequest struct {
 	Currency string `protobuf:"bytes,7,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The payment provider whose statements must list the payment, if you import statements. It requires payment_id.
 	//
-	// If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment keeps
-	// the first channel that you name.
+	// Closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel that you
+	// name.
 	Channel string `protobuf:"bytes,8,opt,name=channel,proto3" json:"channel,omitempty"`
 	// The date by which you collect the rest, as with cash on delivery or an invoice. The order then ships without a
 	// payment. Send it with revision and with amount_minor 0, and without paid and payment_id. Commit each collection
 	// later, under its own payment_id.
 	//
-	// The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date counts,
-	// and may be up to a year ahead. An edit needs its own date.
+	// If the revision is paid already, the call only sets the date. The furthest date counts, and may be up to a year
+	// ahead. An edit needs its own date.
 	CollectByTime *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=collect_by_time,json=collectByTime,proto3" json:"collect_by_time,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
@@ -1277,21 +1277,16 @@ type RefundOrderRequest struct {
 	RefundId string `protobuf:"bytes,2,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
 	// The units that have come back. The order's total falls by their price, each benefit gets its share back, and the
 	// order owes the rest to the customer.
-	//
-	// On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit without a
-	// quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.
 	Lines []*RefundLine `protobuf:"bytes,3,rep,name=lines,proto3" json:"lines,omitempty"`
 	// Amounts to return to single benefits, by benefit key, such as to a gift card alone.
 	//
 	// If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave the
 	// benefit out. For a benefit that cost nothing, an amount of 0 makes the order no longer count toward its limits.
 	AmountsMinor map[string]int64 `protobuf:"bytes,4,rep,name=amounts_minor,json=amountsMinor,proto3" json:"amounts_minor,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and report the payout
-	// separately.
+	// Returns the whole order, including shipping. It cannot be combined with lines, amounts_minor or payment_id.
 	//
-	// The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. An order with priced
-	// lines then owes the customer's money. If you do send payment_id or keep_wallets, Coffer assumes that this money has
-	// already gone back.
+	// The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The order then owes
+	// the customer's money, so report the payout separately.
 	//
 	// While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report one late.
 	Everything bool `protobuf:"varint,5,opt,name=everything,proto3" json:"everything,omitempty"`
@@ -1303,13 +1298,10 @@ type RefundOrderRequest struct {
 	// For a payout, the payment that your provider has refunded.
 	//
 	// A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and opens a
-	// case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment returns no benefit.
+	// case if it still does not fit after facts.deadline.
 	PaymentId string `protobuf:"bytes,7,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
-	// If everything is set, leaves gift cards and store credit spent.
-	//
-	// It says that only the bank payment has gone back. For a chargeback, prefer ReversePayment.
-	// If the request has payment_id and another
-	// payment stands, only the benefits that the named payment bought return.
+	// A new refund that sets this field is rejected with INVALID_ARGUMENT, unless it is the repair of a case. If a payment
+	// has gone back and gift cards are to stay spent, call ReversePayment.
 	KeepWallets bool `protobuf:"varint,8,opt,name=keep_wallets,json=keepWallets,proto3" json:"keep_wallets,omitempty"`
 	// For a payout, the amount that your provider has refunded. Give the payout a refund_id of its own, so that you can
 	// undo the payout alone.
@@ -1317,21 +1309,16 @@ type RefundOrderRequest struct {
 	// An amount above 0 requires payment_id, and no amount can be combined with everything. A payout leaves the order's
 	// total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond what is owed, or
 	// before its return, leaves the order UNDERPAID.
-	//
-	// On an order without priced lines, the total falls by this amount and the benefits' shares. If the request refunds
-	// nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a partial capture. If
-	// you refund lines without this amount, Coffer cannot say what is due for an edit until you repeat the refund with
-	// the amount.
 	PaymentAmountMinor *int64 `protobuf:"varint,9,opt,name=payment_amount_minor,json=paymentAmountMinor,proto3,oneof" json:"payment_amount_minor,omitempty"`
 	// The part of the returned lines' price that you keep, such as a restocking fee.
 	//
 	// The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit. It
-	// stays in the order's total, and requires priced lines.
+	// stays in the order's total.
 	FeeMinor int64 `protobuf:"varint,10,opt,name=fee_minor,json=feeMinor,proto3" json:"fee_minor,omitempty"`
 	// An amount that you want to give back although no goods come back. The order then owes this amount.
 	//
-	// Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be combined
-	// with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
+	// Goodwill lowers the order's total and the lines' money shares. It cannot be combined with lines,
+	// amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
 	GoodwillMinor int64 `protobuf:"varint,11,opt,name=goodwill_minor,json=goodwillMinor,proto3" json:"goodwill_minor,omitempty"`
 	// The line that the goodwill is for. A later return of that line owes that much less.
 	//
@@ -1763,7 +1750,7 @@ type OrderRefund struct {
 	// The other payments that stood when this refund of everything named one. The whole order is refunded, so refund
 	// them too.
 	OtherPaymentIds []string `protobuf:"bytes,10,rep,name=other_payment_ids,json=otherPaymentIds,proto3" json:"other_payment_ids,omitempty"`
-	// Set for a return or goodwill on an order with priced lines.
+	// Set for a return or goodwill.
 	Returned *OrderReturn `protobuf:"bytes,11,opt,name=returned,proto3" json:"returned,omitempty"`
 	// True if this reversal has undone a mistaken collection.
 	NeverReceived bool `protobuf:"varint,12,opt,name=never_received,json=neverReceived,proto3" json:"never_received,omitempty"`
@@ -2539,7 +2526,8 @@ func (x *ListOrdersResponse) GetNextPageToken() string {
 	return ""
 }
 
-// PaidOrder is the current state of an order that has been paid. An order without a total has no currency or amounts.
+// PaidOrder is the current state of an order that has been paid. Reservations that were committed together may be listed
+// too, without a verdict.
 type PaidOrder struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
@@ -3221,16 +3209,16 @@ type Order struct {
 	// and verdict may differ from those of the first response. A commit of a known payment is replayed even if it raises
 	// the payment's amount.
 	Replayed bool `protobuf:"varint,4,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include refunds.
-	// Empty otherwise.
+	// Why a payment did not spend all of its revision, which amounts of a HoldOrder were taken to include refunds, or
+	// which reservation shares the order's id. Empty otherwise.
 	Note string `protobuf:"bytes,5,opt,name=note,proto3" json:"note,omitempty"`
 	// The refund, in the response to RefundOrder or ReversePayment.
 	Refund *OrderRefund `protobuf:"bytes,6,opt,name=refund,proto3" json:"refund,omitempty"`
-	// The total of the revision, less later refunds, and its currency. Unset if the revision states none.
+	// The total of the revision, less later refunds, and its currency. Reservations need none.
 	TotalMinor *int64 `protobuf:"varint,7,opt,name=total_minor,json=totalMinor,proto3,oneof" json:"total_minor,omitempty"`
 	Currency   string `protobuf:"bytes,8,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The amount to charge: the total, less the benefits and the payments that stand. It is never negative, and expiry
-	// does not change it. Unset without a total, or if the amount of a payment or a refund is unknown.
+	// does not change it. Unset without total_minor, or if the amount of a payment or a refund is unknown.
 	DueMinor *int64 `protobuf:"varint,9,opt,name=due_minor,json=dueMinor,proto3,oneof" json:"due_minor,omitempty"`
 	// True if the revision's holds have expired or returned. Hold a new revision before you charge the customer.
 	HoldsEnded bool `protobuf:"varint,10,opt,name=holds_ended,json=holdsEnded,proto3" json:"holds_ended,omitempty"`
@@ -3238,11 +3226,11 @@ type Order struct {
 	Verdict OrderVerdict `protobuf:"varint,11,opt,name=verdict,proto3,enum=coffer.v1.OrderVerdict" json:"verdict,omitempty"`
 	// The revision that the verdict is about, which may be older than revision. 0 if nothing is paid.
 	VerdictRevision uint64 `protobuf:"varint,12,opt,name=verdict_revision,json=verdictRevision,proto3" json:"verdict_revision,omitempty"`
-	// How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0, as without a total.
+	// How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0.
 	DifferenceMinor int64 `protobuf:"varint,13,opt,name=difference_minor,json=differenceMinor,proto3" json:"difference_minor,omitempty"`
 	// Set if a hold or release has changed no benefit, because the order is in this other region. Send the call there.
 	Region string `protobuf:"bytes,14,opt,name=region,proto3" json:"region,omitempty"`
-	// What the customer is still owed for returns and goodwill. It is 0 without priced lines.
+	// What the customer is still owed for returns and goodwill.
 	OwedMinor int64 `protobuf:"varint,15,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
 	// What you have yet to collect, if a commit has named a date for that. It leaves the verdict SHIP.
 	ToCollectMinor int64 `protobuf:"varint,16,opt,name=to_collect_minor,json=toCollectMinor,proto3" json:"to_collect_minor,omitempty"`
@@ -3424,7 +3412,7 @@ type BenefitState struct {
 	CommittedMinor int64                  `protobuf:"varint,7,opt,name=committed_minor,json=committedMinor,proto3" json:"committed_minor,omitempty"`
 	ReversedMinor  int64                  `protobuf:"varint,8,opt,name=reversed_minor,json=reversedMinor,proto3" json:"reversed_minor,omitempty"`
 	ExpireTime     *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
-	// The attempt, for Commit, Extend, Release and Reclaim of this benefit alone. Refunds do not need it.
+	// The attempt, which Commit, Extend, Release and Reclaim of a reservation take. Refunds do not need it.
 	Attempt       uint32 `protobuf:"varint,10,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3710,7 +3698,7 @@ type Quote struct {
 	QuoteId  string   `protobuf:"bytes,1,opt,name=quote_id,json=quoteId,proto3" json:"quote_id,omitempty"`
 	Rounding Rounding `protobuf:"varint,2,opt,name=rounding,proto3,enum=coffer.v1.Rounding" json:"rounding,omitempty"`
 	// The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount.
-	// Required, except in a cart with priced lines.
+	// Required, except in HoldOrder.
 	Lines []*QuoteLine `protobuf:"bytes,3,rep,name=lines,proto3" json:"lines,omitempty"`
 	// The parties that share the cost of each line, in proportion to their weights. If empty, the budget is the only
 	// funder.

@@ -2006,7 +2006,7 @@ class Quote(TypedDict, total=False):
     quote_id: str
     rounding: Rounding
     #: The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount.
-    #: Required, except in a cart with priced lines.
+    #: Required, except in HoldOrder.
     lines: List[QuoteLine]
     #: The parties that share the cost of each line, in proportion to their weights. If empty, the budget is the
     #: only funder.
@@ -2046,10 +2046,8 @@ class CartBenefit(TypedDict, total=False):
     #: If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
     zero_cost: bool
     #: The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If
-    #: unset, an earlier quote is kept and scaled to the amount. A cart with priced lines needs a quote only to name
-    #: funders, or to divide a discount itself.
-    #:
-    #: Without priced lines, send a quote with every revision, and quote a gift card at the prices after discounts.
+    #: unset, an earlier quote is kept and scaled to the amount. You need a quote only to name funders, or to divide
+    #: a discount yourself. If the request has a total alone, the quote can have only an id and funders.
     quote: Quote
     #: The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the
     #: benefit; it counts as one use. A different code replaces the hold.
@@ -2116,18 +2114,20 @@ class HoldOrderRequest(TypedDict, total=False):
     #: left out.
     up_to_total_minor: int
     #: The order's price in currency, with tax and shipping, before the listed benefits and without what was
-    #: refunded. With it, the response says what is due, and up_to benefits take at most what the other benefits and
-    #: the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not
-    #: count towards it.
+    #: refunded. The response says what is due, and up_to benefits take at most what the other benefits and the
+    #: payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not count
+    #: towards it.
+    #:
+    #: Required unless lines is set. A total alone becomes one line with the id "order", which no quote can divide.
     total_minor: int
     #: The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to
-    #: their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has
-    #: lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+    #: their sum. Coffer divides the benefits over the lines, so that a return can say who gets what. In an edit,
+    #: Coffer adds the fees of earlier returns to the total.
     #:
     #: In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note.
     #: If nothing is due, commit with an amount of 0.
     lines: List[PricedLine]
-    #: If positive, the up_to benefits pay all of the total, or leave at least this much due. It requires a total.
+    #: If positive, the up_to benefits pay all of the total, or leave at least this much due.
     minimum_charge_minor: int
     #: Marks a revision that HoldCart has made. Only a call that is resent after a restore may set it.
     from_cart: bool
@@ -2196,7 +2196,7 @@ class BenefitState(TypedDict):
     committed_minor: int
     reversed_minor: int
     expire_time: NotRequired[str]
-    #: The attempt, for Commit, Extend, Release and Reclaim of this benefit alone. Refunds do not need it.
+    #: The attempt, which Commit, Extend, Release and Reclaim of a reservation take. Refunds do not need it.
     attempt: int
 
 
@@ -2269,15 +2269,16 @@ class OrderRefund(TypedDict):
     #: The other payments that stood when this refund of everything named one. The whole order is refunded, so
     #: refund them too.
     other_payment_ids: List[str]
-    #: Set for a return or goodwill on an order with priced lines.
+    #: Set for a return or goodwill.
     returned: NotRequired[OrderReturn]
     #: True if this reversal has undone a mistaken collection.
     never_received: bool
 
 
 #: OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are
-#: spent and the payments that stand. Without a total, it follows the note and the refunds.
+#: spent and the payments that stand.
 OrderVerdict = Literal[
+    # The id has reservations, which have no verdict.
     "ORDER_VERDICT_UNSPECIFIED",
     # Nothing is paid, or all has gone back with a payment.
     "ORDER_VERDICT_UNPAID",
@@ -2288,10 +2289,10 @@ OrderVerdict = Literal[
     "ORDER_VERDICT_UNDERPAID",
     # The customer has given too much. Pay the difference back, and report that with ReversePayment.
     "ORDER_VERDICT_OVERPAID",
-    # The whole order is refunded. With priced lines, only shipping and fees are left, and money may still be owed.
+    # The whole order is refunded. Only shipping and fees are left, and money may still be owed.
     "ORDER_VERDICT_REFUNDED",
-    # Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being changed
-    # or is archived.
+    # Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being
+    # changed, is archived, or shares its id with a reservation.
     "ORDER_VERDICT_REVIEW",
 ]
 
@@ -2309,16 +2310,16 @@ class Order(TypedDict):
     #: benefits and verdict may differ from those of the first response. A commit of a known payment is replayed
     #: even if it raises the payment's amount.
     replayed: bool
-    #: Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include
-    #: refunds. Empty otherwise.
+    #: Why a payment did not spend all of its revision, which amounts of a HoldOrder were taken to include refunds,
+    #: or which reservation shares the order's id. Empty otherwise.
     note: str
     #: The refund, in the response to RefundOrder or ReversePayment.
     refund: NotRequired[OrderRefund]
-    #: The total of the revision, less later refunds, and its currency. Unset if the revision states none.
+    #: The total of the revision, less later refunds, and its currency. Reservations need none.
     total_minor: NotRequired[int]
     currency: str
     #: The amount to charge: the total, less the benefits and the payments that stand. It is never negative, and
-    #: expiry does not change it. Unset without a total, or if the amount of a payment or a refund is unknown.
+    #: expiry does not change it. Unset without total_minor, or if the amount of a payment or a refund is unknown.
     due_minor: NotRequired[int]
     #: True if the revision's holds have expired or returned. Hold a new revision before you charge the customer.
     holds_ended: bool
@@ -2326,13 +2327,12 @@ class Order(TypedDict):
     verdict: OrderVerdict
     #: The revision that the verdict is about, which may be older than revision. 0 if nothing is paid.
     verdict_revision: int
-    #: How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0, as without a
-    #: total.
+    #: How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0.
     difference_minor: int
     #: Set if a hold or release has changed no benefit, because the order is in this other region. Send the call
     #: there.
     region: str
-    #: What the customer is still owed for returns and goodwill. It is 0 without priced lines.
+    #: What the customer is still owed for returns and goodwill.
     owed_minor: int
     #: What you have yet to collect, if a commit has named a date for that. It leaves the verdict SHIP.
     to_collect_minor: int
@@ -2469,8 +2469,8 @@ class GetOrderResponse(TypedDict):
 
 
 class PaidOrder(TypedDict):
-    """PaidOrder is the current state of an order that has been paid. An order without a total has no currency or
-    amounts.
+    """PaidOrder is the current state of an order that has been paid. Reservations that were committed together may
+    be listed too, without a verdict.
     """
     order_id: str
     #: The time of its first payment.
@@ -2921,9 +2921,8 @@ class CommitOrderRequest(TypedDict, total=False):
     #: Your own id for the order.
     order_id: str
     #: The revision that the customer has paid for. Take it from the payment, because the cart may have changed
-    #: since. Required if the order has a total.
+    #: since. Required for an order.
     #:
-    #: Without a total, 0 means the revision that the payment is already bound to, or else the current revision.
     #: Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as
     #: an unfinished payment of that revision.
     #:
@@ -2936,8 +2935,8 @@ class CommitOrderRequest(TypedDict, total=False):
     #: skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
     #: opens a case after facts.deadline.
     revision: int
-    #: Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order has a total,
-    #: unless amount_minor is 0.
+    #: Your provider's id for the payment, by which Coffer recognizes a repeat. Required for an order, unless
+    #: amount_minor is 0.
     #:
     #: A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid
     #: order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid set
@@ -2952,7 +2951,7 @@ class CommitOrderRequest(TypedDict, total=False):
     #: late_commit policy decides whether the call may still spend that amount. If anything is missing, a case
     #: opens, and Order.note says why. The request must have no quotes.
     paid: bool
-    #: The amount that your provider has charged. Required if the order has a total.
+    #: The amount that your provider has charged. Required for an order.
     #:
     #: A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected
     #: with PAYMENT_TOO_LOW.
@@ -2962,15 +2961,15 @@ class CommitOrderRequest(TypedDict, total=False):
     #: The payment provider whose statements must list the payment, if you import statements. It requires
     #: payment_id.
     #:
-    #: If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment
-    #: keeps the first channel that you name.
+    #: Closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel that
+    #: you name.
     channel: str
     #: The date by which you collect the rest, as with cash on delivery or an invoice. The order then ships without
     #: a payment. Send it with revision and with amount_minor 0, and without paid and payment_id. Commit each
     #: collection later, under its own payment_id.
     #:
-    #: The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date
-    #: counts, and may be up to a year ahead. An edit needs its own date.
+    #: If the revision is paid already, the call only sets the date. The furthest date counts, and may be up to a
+    #: year ahead. An edit needs its own date.
     collect_by_time: Timestamp
     #: An id for tracing. It does not affect the result.
     correlation_id: str
@@ -2997,10 +2996,6 @@ class RefundOrderRequest(TypedDict, total=False):
     refund_id: str
     #: The units that have come back. The order's total falls by their price, each benefit gets its share back, and
     #: the order owes the rest to the customer.
-    #:
-    #: On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit
-    #: without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains
-    #: spent.
     lines: List[RefundLine]
     #: Amounts to return to single benefits, by benefit key, such as to a gift card alone.
     #:
@@ -3008,12 +3003,10 @@ class RefundOrderRequest(TypedDict, total=False):
     #: the benefit out. For a benefit that cost nothing, an amount of 0 makes the order no longer count toward its
     #: limits.
     amounts_minor: Dict[str, int]
-    #: Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and report the payout
-    #: separately.
+    #: Returns the whole order, including shipping. It cannot be combined with lines, amounts_minor or payment_id.
     #:
-    #: The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. An order with
-    #: priced lines then owes the customer's money. If you do send payment_id or keep_wallets, Coffer assumes that
-    #: this money has already gone back.
+    #: The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The order then
+    #: owes the customer's money, so report the payout separately.
     #:
     #: While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report
     #: one late.
@@ -3026,13 +3019,10 @@ class RefundOrderRequest(TypedDict, total=False):
     #: For a payout, the payment that your provider has refunded.
     #:
     #: A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and
-    #: opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment
-    #: returns no benefit.
+    #: opens a case if it still does not fit after facts.deadline.
     payment_id: str
-    #: If everything is set, leaves gift cards and store credit spent.
-    #:
-    #: It says that only the bank payment has gone back. For a chargeback, prefer ReversePayment. If the request has
-    #: payment_id and another payment stands, only the benefits that the named payment bought return.
+    #: A new refund that sets this field is rejected with INVALID_ARGUMENT, unless it is the repair of a case. If a
+    #: payment has gone back and gift cards are to stay spent, call ReversePayment.
     keep_wallets: bool
     #: For a payout, the amount that your provider has refunded. Give the payout a refund_id of its own, so that you
     #: can undo the payout alone.
@@ -3040,22 +3030,16 @@ class RefundOrderRequest(TypedDict, total=False):
     #: An amount above 0 requires payment_id, and no amount can be combined with everything. A payout leaves the
     #: order's total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond what
     #: is owed, or before its return, leaves the order UNDERPAID.
-    #:
-    #: On an order without priced lines, the total falls by this amount and the benefits' shares. If the request
-    #: refunds nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a partial
-    #: capture. If you refund lines without this amount, Coffer cannot say what is due for an edit until you repeat
-    #: the refund with the amount.
     payment_amount_minor: int
     #: The part of the returned lines' price that you keep, such as a restocking fee.
     #:
     #: The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit.
-    #: It stays in the order's total, and requires priced lines.
+    #: It stays in the order's total.
     fee_minor: int
     #: An amount that you want to give back although no goods come back. The order then owes this amount.
     #:
-    #: Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be
-    #: combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and
-    #: opens a case.
+    #: Goodwill lowers the order's total and the lines' money shares. It cannot be combined with lines,
+    #: amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
     goodwill_minor: int
     #: The line that the goodwill is for. A later return of that line owes that much less.
     #:

@@ -250,9 +250,8 @@ class Orders(Service):
         Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little,
         so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount
-        is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision
-        or is rejected.
+        The request must have revision and amount_minor, and payment_id unless the amount is 0. After HoldCart, an
+        amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
 
         If the holds have expired or were released, the call takes their money again if the funds allow. After
         HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be
@@ -261,12 +260,13 @@ class Orders(Service):
 
         A repeat spends nothing more, and returns the order's current verdict.
 
+        For an id with reservations, the call commits each of them. It compares no payment, and returns no verdict.
+
         order_id: Your own id for the order.
 
         revision: The revision that the customer has paid for. Take it from the payment, because the cart may have
-        changed since. Required if the order has a total.
+        changed since. Required for an order.
 
-        Without a total, 0 means the revision that the payment is already bound to, or else the current revision.
         Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as
         an unfinished payment of that revision.
 
@@ -279,8 +279,8 @@ class Orders(Service):
         skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
         opens a case after facts.deadline.
 
-        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order
-        has a total, unless amount_minor is 0.
+        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat. Required for an order,
+        unless amount_minor is 0.
 
         A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid
         order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid
@@ -296,7 +296,7 @@ class Orders(Service):
         late_commit policy decides whether the call may still spend that amount. If anything is missing, a case
         opens, and Order.note says why. The request must have no quotes.
 
-        amount_minor: The amount that your provider has charged. Required if the order has a total.
+        amount_minor: The amount that your provider has charged. Required for an order.
 
         A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected
         with PAYMENT_TOO_LOW.
@@ -307,15 +307,15 @@ class Orders(Service):
         channel: The payment provider whose statements must list the payment, if you import statements. It requires
         payment_id.
 
-        If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment
-        keeps the first channel that you name.
+        Closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel
+        that you name.
 
         collect_by_time: The date by which you collect the rest, as with cash on delivery or an invoice. The order
         then ships without a payment. Send it with revision and with amount_minor 0, and without paid and
         payment_id. Commit each collection later, under its own payment_id.
 
-        The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date
-        counts, and may be up to a year ahead. An edit needs its own date.
+        If the revision is paid already, the call only sets the date. The furthest date counts, and may be up to a
+        year ahead. An edit needs its own date.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -347,6 +347,8 @@ class Orders(Service):
 
         The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call
         RefundOrder and set everything.
+
+        For an id with reservations, the call releases each of them.
 
         order_id: Your own id for the order.
 
@@ -397,8 +399,8 @@ class Orders(Service):
         An approval rule for refunds counts the whole value of a return, except money that the same call reports as
         paid out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
 
-        Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without
-        lines, the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
+        For an id with reservations, everything refunds each of them, and undo takes that refund back. Any other
+        refund is rejected with ILLEGAL_STATE; call Reverse instead.
 
         order_id: Your own id for the order.
 
@@ -409,22 +411,17 @@ class Orders(Service):
         lines: The units that have come back. The order's total falls by their price, each benefit gets its share
         back, and the order owes the rest to the customer.
 
-        On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit
-        without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains
-        spent.
-
         amounts_minor: Amounts to return to single benefits, by benefit key, such as to a gift card alone.
 
         If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave
         the benefit out. For a benefit that cost nothing, an amount of 0 makes the order no longer count toward its
         limits.
 
-        everything: Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and
-        report the payout separately.
+        everything: Returns the whole order, including shipping. It cannot be combined with lines, amounts_minor or
+        payment_id.
 
-        The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. An order with
-        priced lines then owes the customer's money. If you do send payment_id or keep_wallets, Coffer assumes that
-        this money has already gone back.
+        The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The order then
+        owes the customer's money, so report the payout separately.
 
         While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report
         one late.
@@ -438,13 +435,10 @@ class Orders(Service):
         payment_id: For a payout, the payment that your provider has refunded.
 
         A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and
-        opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment
-        returns no benefit.
+        opens a case if it still does not fit after facts.deadline.
 
-        keep_wallets: If everything is set, leaves gift cards and store credit spent.
-
-        It says that only the bank payment has gone back. For a chargeback, prefer ReversePayment. If the request
-        has payment_id and another payment stands, only the benefits that the named payment bought return.
+        keep_wallets: A new refund that sets this field is rejected with INVALID_ARGUMENT, unless it is the repair
+        of a case. If a payment has gone back and gift cards are to stay spent, call ReversePayment.
 
         payment_amount_minor: For a payout, the amount that your provider has refunded. Give the payout a refund_id
         of its own, so that you can undo the payout alone.
@@ -453,22 +447,16 @@ class Orders(Service):
         order's total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond
         what is owed, or before its return, leaves the order UNDERPAID.
 
-        On an order without priced lines, the total falls by this amount and the benefits' shares. If the request
-        refunds nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a
-        partial capture. If you refund lines without this amount, Coffer cannot say what is due for an edit until
-        you repeat the refund with the amount.
-
         fee_minor: The part of the returned lines' price that you keep, such as a restocking fee.
 
         The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit.
-        It stays in the order's total, and requires priced lines.
+        It stays in the order's total.
 
         goodwill_minor: An amount that you want to give back although no goods come back. The order then owes this
         amount.
 
-        Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be
-        combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and
-        opens a case.
+        Goodwill lowers the order's total and the lines' money shares. It cannot be combined with lines,
+        amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
 
         goodwill_line_id: The line that the goodwill is for. A later return of that line owes that much less.
 
@@ -548,13 +536,15 @@ class Orders(Service):
         Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that
         revision's benefits are not spent: the payment is compared with the revision that was paid first.
 
-        If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you
-        have paid out in full opens a case, because the customer has the money twice.
+        If the order owes money, a reversal lowers that debt first. Reversing a payment that you have paid out in
+        full opens a case, because the customer has the money twice.
 
         If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens
         by facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then
         counts as gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected
         with FACT_ILLEGAL_STATE while the request for approval is open.
+
+        Reservations have no payments, so the call is rejected for them with ILLEGAL_STATE.
 
         order_id: Your own id for the order.
 
@@ -605,7 +595,8 @@ class Orders(Service):
         order_id: str,
     ) -> messages.GetOrderResponse:
         """GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the
-        order, or to find out whether to ship and what you still owe.
+        order, or to find out whether to ship and what you still owe. For an id with reservations, it lists them,
+        and has no verdict.
 
         An unknown order is rejected with RESERVATION_NOT_FOUND.
 
@@ -829,9 +820,8 @@ class AsyncOrders(AsyncService):
         Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little,
         so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount
-        is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision
-        or is rejected.
+        The request must have revision and amount_minor, and payment_id unless the amount is 0. After HoldCart, an
+        amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
 
         If the holds have expired or were released, the call takes their money again if the funds allow. After
         HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be
@@ -840,12 +830,13 @@ class AsyncOrders(AsyncService):
 
         A repeat spends nothing more, and returns the order's current verdict.
 
+        For an id with reservations, the call commits each of them. It compares no payment, and returns no verdict.
+
         order_id: Your own id for the order.
 
         revision: The revision that the customer has paid for. Take it from the payment, because the cart may have
-        changed since. Required if the order has a total.
+        changed since. Required for an order.
 
-        Without a total, 0 means the revision that the payment is already bound to, or else the current revision.
         Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as
         an unfinished payment of that revision.
 
@@ -858,8 +849,8 @@ class AsyncOrders(AsyncService):
         skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
         opens a case after facts.deadline.
 
-        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order
-        has a total, unless amount_minor is 0.
+        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat. Required for an order,
+        unless amount_minor is 0.
 
         A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid
         order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid
@@ -875,7 +866,7 @@ class AsyncOrders(AsyncService):
         late_commit policy decides whether the call may still spend that amount. If anything is missing, a case
         opens, and Order.note says why. The request must have no quotes.
 
-        amount_minor: The amount that your provider has charged. Required if the order has a total.
+        amount_minor: The amount that your provider has charged. Required for an order.
 
         A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected
         with PAYMENT_TOO_LOW.
@@ -886,15 +877,15 @@ class AsyncOrders(AsyncService):
         channel: The payment provider whose statements must list the payment, if you import statements. It requires
         payment_id.
 
-        If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment
-        keeps the first channel that you name.
+        Closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel
+        that you name.
 
         collect_by_time: The date by which you collect the rest, as with cash on delivery or an invoice. The order
         then ships without a payment. Send it with revision and with amount_minor 0, and without paid and
         payment_id. Commit each collection later, under its own payment_id.
 
-        The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date
-        counts, and may be up to a year ahead. An edit needs its own date.
+        If the revision is paid already, the call only sets the date. The furthest date counts, and may be up to a
+        year ahead. An edit needs its own date.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -926,6 +917,8 @@ class AsyncOrders(AsyncService):
 
         The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call
         RefundOrder and set everything.
+
+        For an id with reservations, the call releases each of them.
 
         order_id: Your own id for the order.
 
@@ -976,8 +969,8 @@ class AsyncOrders(AsyncService):
         An approval rule for refunds counts the whole value of a return, except money that the same call reports as
         paid out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
 
-        Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without
-        lines, the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
+        For an id with reservations, everything refunds each of them, and undo takes that refund back. Any other
+        refund is rejected with ILLEGAL_STATE; call Reverse instead.
 
         order_id: Your own id for the order.
 
@@ -988,22 +981,17 @@ class AsyncOrders(AsyncService):
         lines: The units that have come back. The order's total falls by their price, each benefit gets its share
         back, and the order owes the rest to the customer.
 
-        On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit
-        without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains
-        spent.
-
         amounts_minor: Amounts to return to single benefits, by benefit key, such as to a gift card alone.
 
         If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave
         the benefit out. For a benefit that cost nothing, an amount of 0 makes the order no longer count toward its
         limits.
 
-        everything: Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and
-        report the payout separately.
+        everything: Returns the whole order, including shipping. It cannot be combined with lines, amounts_minor or
+        payment_id.
 
-        The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. An order with
-        priced lines then owes the customer's money. If you do send payment_id or keep_wallets, Coffer assumes that
-        this money has already gone back.
+        The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The order then
+        owes the customer's money, so report the payout separately.
 
         While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report
         one late.
@@ -1017,13 +1005,10 @@ class AsyncOrders(AsyncService):
         payment_id: For a payout, the payment that your provider has refunded.
 
         A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and
-        opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment
-        returns no benefit.
+        opens a case if it still does not fit after facts.deadline.
 
-        keep_wallets: If everything is set, leaves gift cards and store credit spent.
-
-        It says that only the bank payment has gone back. For a chargeback, prefer ReversePayment. If the request
-        has payment_id and another payment stands, only the benefits that the named payment bought return.
+        keep_wallets: A new refund that sets this field is rejected with INVALID_ARGUMENT, unless it is the repair
+        of a case. If a payment has gone back and gift cards are to stay spent, call ReversePayment.
 
         payment_amount_minor: For a payout, the amount that your provider has refunded. Give the payout a refund_id
         of its own, so that you can undo the payout alone.
@@ -1032,22 +1017,16 @@ class AsyncOrders(AsyncService):
         order's total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond
         what is owed, or before its return, leaves the order UNDERPAID.
 
-        On an order without priced lines, the total falls by this amount and the benefits' shares. If the request
-        refunds nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a
-        partial capture. If you refund lines without this amount, Coffer cannot say what is due for an edit until
-        you repeat the refund with the amount.
-
         fee_minor: The part of the returned lines' price that you keep, such as a restocking fee.
 
         The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit.
-        It stays in the order's total, and requires priced lines.
+        It stays in the order's total.
 
         goodwill_minor: An amount that you want to give back although no goods come back. The order then owes this
         amount.
 
-        Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be
-        combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and
-        opens a case.
+        Goodwill lowers the order's total and the lines' money shares. It cannot be combined with lines,
+        amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
 
         goodwill_line_id: The line that the goodwill is for. A later return of that line owes that much less.
 
@@ -1127,13 +1106,15 @@ class AsyncOrders(AsyncService):
         Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that
         revision's benefits are not spent: the payment is compared with the revision that was paid first.
 
-        If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you
-        have paid out in full opens a case, because the customer has the money twice.
+        If the order owes money, a reversal lowers that debt first. Reversing a payment that you have paid out in
+        full opens a case, because the customer has the money twice.
 
         If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens
         by facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then
         counts as gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected
         with FACT_ILLEGAL_STATE while the request for approval is open.
+
+        Reservations have no payments, so the call is rejected for them with ILLEGAL_STATE.
 
         order_id: Your own id for the order.
 
@@ -1184,7 +1165,8 @@ class AsyncOrders(AsyncService):
         order_id: str,
     ) -> messages.GetOrderResponse:
         """GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the
-        order, or to find out whether to ship and what you still owe.
+        order, or to find out whether to ship and what you still owe. For an id with reservations, it lists them,
+        and has no verdict.
 
         An unknown order is rejected with RESERVATION_NOT_FOUND.
 

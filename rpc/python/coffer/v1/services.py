@@ -1981,7 +1981,12 @@ class SinkService(Service):
 class ReservationService(Service):
     """ReservationService spends budgets on the benefits of orders, such as coupons. PriceCart shows what a cart
     costs. HoldCart holds its benefits, which are then committed, released or left to expire. RefundOrder returns
-    what was spent. Reserve, Commit, Release and Reverse hold and spend one benefit.
+    what was spent.
+
+    An order has priced lines. Only an order has a verdict, payments, facts and reconciliation. If you keep your own
+    orders, use reservations instead: Reserve, Commit, Release and Reverse each move one amount. Use an id for an
+    order or for reservations, not for both. A new command on one benefit of an order is rejected with
+    ILLEGAL_STATE.
 
     Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id.
     The repeat moves no more money, and returns the order's current state, which may differ from the first response.
@@ -2190,8 +2195,11 @@ class ReservationService(Service):
     ) -> messages.HoldOrderResponse:
         """HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a
         paid order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a
-        higher revision after each change. If the request has lines or a total, the response has the amount to
-        charge.
+        higher revision after each change. The request must have lines or a total, and the response has the amount
+        to charge.
+
+        While a reservation under the same id has money held or spent, a new revision is rejected with
+        ILLEGAL_STATE.
 
         If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that
         failed. A rejected revision stays rejected even if its budget is funded later, so try again with a higher
@@ -2243,20 +2251,20 @@ class ReservationService(Service):
         whose share is 0 is left out.
 
         total_minor: The order's price in currency, with tax and shipping, before the listed benefits and without
-        what was refunded. With it, the response says what is due, and up_to benefits take at most what the other
-        benefits and the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another
-        currency do not count towards it.
+        what was refunded. The response says what is due, and up_to benefits take at most what the other benefits
+        and the payments leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do
+        not count towards it.
+
+        Required unless lines is set. A total alone becomes one line with the id "order", which no quote can divide.
 
         lines: The goods and shipping, without what was returned. Their prices must add up to total_minor, which
         defaults to their sum. Coffer divides the benefits over the lines, so that a return can say who gets what.
-        An edit has lines if, and only if, the paid revision has. Coffer adds the fees of earlier returns to its
-        total.
+        In an edit, Coffer adds the fees of earlier returns to the total.
 
         In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note.
         If nothing is due, commit with an amount of 0.
 
         minimum_charge_minor: If positive, the up_to benefits pay all of the total, or leave at least this much due.
-        It requires a total.
 
         from_cart: Marks a revision that HoldCart has made. Only a call that is resent after a restore may set it.
 
@@ -2296,9 +2304,8 @@ class ReservationService(Service):
         Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little,
         so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount
-        is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision
-        or is rejected.
+        The request must have revision and amount_minor, and payment_id unless the amount is 0. After HoldCart, an
+        amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
 
         If the holds have expired or were released, the call takes their money again if the funds allow. After
         HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be
@@ -2307,12 +2314,13 @@ class ReservationService(Service):
 
         A repeat spends nothing more, and returns the order's current verdict.
 
+        For an id with reservations, the call commits each of them. It compares no payment, and returns no verdict.
+
         order_id: Your own id for the order.
 
         revision: The revision that the customer has paid for. Take it from the payment, because the cart may have
-        changed since. Required if the order has a total.
+        changed since. Required for an order.
 
-        Without a total, 0 means the revision that the payment is already bound to, or else the current revision.
         Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as
         an unfinished payment of that revision.
 
@@ -2325,8 +2333,8 @@ class ReservationService(Service):
         skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
         opens a case after facts.deadline.
 
-        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order
-        has a total, unless amount_minor is 0.
+        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat. Required for an order,
+        unless amount_minor is 0.
 
         A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid
         order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid
@@ -2342,7 +2350,7 @@ class ReservationService(Service):
         late_commit policy decides whether the call may still spend that amount. If anything is missing, a case
         opens, and Order.note says why. The request must have no quotes.
 
-        amount_minor: The amount that your provider has charged. Required if the order has a total.
+        amount_minor: The amount that your provider has charged. Required for an order.
 
         A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected
         with PAYMENT_TOO_LOW.
@@ -2353,15 +2361,15 @@ class ReservationService(Service):
         channel: The payment provider whose statements must list the payment, if you import statements. It requires
         payment_id.
 
-        If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment
-        keeps the first channel that you name.
+        Closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel
+        that you name.
 
         collect_by_time: The date by which you collect the rest, as with cash on delivery or an invoice. The order
         then ships without a payment. Send it with revision and with amount_minor 0, and without paid and
         payment_id. Commit each collection later, under its own payment_id.
 
-        The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date
-        counts, and may be up to a year ahead. An edit needs its own date.
+        If the revision is paid already, the call only sets the date. The furthest date counts, and may be up to a
+        year ahead. An edit needs its own date.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -2392,6 +2400,8 @@ class ReservationService(Service):
 
         The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call
         RefundOrder and set everything.
+
+        For an id with reservations, the call releases each of them.
 
         order_id: Your own id for the order.
 
@@ -2441,8 +2451,8 @@ class ReservationService(Service):
         An approval rule for refunds counts the whole value of a return, except money that the same call reports as
         paid out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
 
-        Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without
-        lines, the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
+        For an id with reservations, everything refunds each of them, and undo takes that refund back. Any other
+        refund is rejected with ILLEGAL_STATE; call Reverse instead.
 
         order_id: Your own id for the order.
 
@@ -2453,22 +2463,17 @@ class ReservationService(Service):
         lines: The units that have come back. The order's total falls by their price, each benefit gets its share
         back, and the order owes the rest to the customer.
 
-        On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit
-        without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains
-        spent.
-
         amounts_minor: Amounts to return to single benefits, by benefit key, such as to a gift card alone.
 
         If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave
         the benefit out. For a benefit that cost nothing, an amount of 0 makes the order no longer count toward its
         limits.
 
-        everything: Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and
-        report the payout separately.
+        everything: Returns the whole order, including shipping. It cannot be combined with lines, amounts_minor or
+        payment_id.
 
-        The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. An order with
-        priced lines then owes the customer's money. If you do send payment_id or keep_wallets, Coffer assumes that
-        this money has already gone back.
+        The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The order then
+        owes the customer's money, so report the payout separately.
 
         While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report
         one late.
@@ -2482,13 +2487,10 @@ class ReservationService(Service):
         payment_id: For a payout, the payment that your provider has refunded.
 
         A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and
-        opens a case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment
-        returns no benefit.
+        opens a case if it still does not fit after facts.deadline.
 
-        keep_wallets: If everything is set, leaves gift cards and store credit spent.
-
-        It says that only the bank payment has gone back. For a chargeback, prefer ReversePayment. If the request
-        has payment_id and another payment stands, only the benefits that the named payment bought return.
+        keep_wallets: A new refund that sets this field is rejected with INVALID_ARGUMENT, unless it is the repair
+        of a case. If a payment has gone back and gift cards are to stay spent, call ReversePayment.
 
         payment_amount_minor: For a payout, the amount that your provider has refunded. Give the payout a refund_id
         of its own, so that you can undo the payout alone.
@@ -2497,22 +2499,16 @@ class ReservationService(Service):
         order's total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond
         what is owed, or before its return, leaves the order UNDERPAID.
 
-        On an order without priced lines, the total falls by this amount and the benefits' shares. If the request
-        refunds nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a
-        partial capture. If you refund lines without this amount, Coffer cannot say what is due for an edit until
-        you repeat the refund with the amount.
-
         fee_minor: The part of the returned lines' price that you keep, such as a restocking fee.
 
         The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit.
-        It stays in the order's total, and requires priced lines.
+        It stays in the order's total.
 
         goodwill_minor: An amount that you want to give back although no goods come back. The order then owes this
         amount.
 
-        Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be
-        combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and
-        opens a case.
+        Goodwill lowers the order's total and the lines' money shares. It cannot be combined with lines,
+        amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
 
         goodwill_line_id: The line that the goodwill is for. A later return of that line owes that much less.
 
@@ -2591,13 +2587,15 @@ class ReservationService(Service):
         Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that
         revision's benefits are not spent: the payment is compared with the revision that was paid first.
 
-        If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you
-        have paid out in full opens a case, because the customer has the money twice.
+        If the order owes money, a reversal lowers that debt first. Reversing a payment that you have paid out in
+        full opens a case, because the customer has the money twice.
 
         If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens
         by facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then
         counts as gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected
         with FACT_ILLEGAL_STATE while the request for approval is open.
+
+        Reservations have no payments, so the call is rejected for them with ILLEGAL_STATE.
 
         order_id: Your own id for the order.
 
@@ -2647,7 +2645,8 @@ class ReservationService(Service):
         order_id: str,
     ) -> messages.GetOrderResponse:
         """GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the
-        order, or to find out whether to ship and what you still owe.
+        order, or to find out whether to ship and what you still owe. For an id with reservations, it lists them,
+        and has no verdict.
 
         An unknown order is rejected with RESERVATION_NOT_FOUND.
 
@@ -2736,14 +2735,13 @@ class ReservationService(Service):
         code_type: messages.CodeType | None = None,
         correlation_id: str | None = None,
     ) -> messages.ReserveResponse:
-        """Reserve holds an amount of a budget for one benefit of one order.
+        """Reserve holds an amount of a budget or wallet, for a caller that keeps its own orders. It is the fastest
+        way to hold money. A reservation has no verdict, payments, facts or reconciliation.
 
-        If the order has never had a HoldOrder, a reserve that arrives after the payment's success opens a case when
-        it expires. On such an order, only a limit per customer stops one code under two benefit keys, and a
-        zero-cost use returns only with its own refund or a cancellation fact.
+        A coupon gives one id one discount, so a code that the id uses under another benefit key is rejected.
 
-        On a cart, the commands for one benefit amend the current revision. A registered payment in flight still
-        buys a benefit that you release.
+        Do not reserve under the id of an order. The order takes no part of the reservation, and its verdict is
+        REVIEW while the reservation has money held or spent.
 
         attempt: The attempt number for this benefit. Defaults to 1.
 
@@ -2812,9 +2810,7 @@ class ReservationService(Service):
         increase: bool | None = None,
         correlation_id: str | None = None,
     ) -> messages.CommitResponse:
-        """Commit spends all or part of a hold.
-
-        It is refused while the order has a total with money due. Call CommitOrder then.
+        """Commit spends all or part of a reservation's hold. For an order, call CommitOrder.
 
         attempt: The attempt number for this benefit. Defaults to 1.
 
@@ -2863,7 +2859,7 @@ class ReservationService(Service):
         operation_id: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.ExtendResponse:
-        """Extend postpones the expiry of a hold.
+        """Extend postpones the expiry of a reservation's hold. For an order, hold the cart again.
 
         attempt: The attempt number for this benefit. Defaults to 1.
 
@@ -2896,7 +2892,8 @@ class ReservationService(Service):
         operation_id: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.ReleaseResponse:
-        """Release returns a hold to its budget. If Release arrives before Reserve, the Reserve is rejected.
+        """Release returns a reservation's hold to its budget. If Release arrives before Reserve, the Reserve is
+        rejected. For an order, hold the cart again without the benefit, or call ReleaseOrder.
 
         attempt: The attempt number for this benefit. Defaults to 1.
 
@@ -2925,11 +2922,7 @@ class ReservationService(Service):
         correlation_id: str | None = None,
     ) -> messages.ReclaimResponse:
         """Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed
-        one. Use it when an order is paid after its hold has ended.
-
-        Report the payment first. An order whose total has money due stays unpaid until then. On an unpaid order
-        without a total, operation_id counts as the payment's id, so a payment with another id would look like a
-        second payment.
+        one. Use it when a purchase is paid after its reservation's hold has ended. For an order, call CommitOrder.
 
         If the benefit has a LATE_COMMIT case, a reclaim of the amount under the commit's payment id, or without an
         id, counts as the repair. After the repair, that reclaim is rejected with ILLEGAL_STATE. A reclaim under
@@ -2971,9 +2964,7 @@ class ReservationService(Service):
         zero_cost: bool | None = None,
         correlation_id: str | None = None,
     ) -> messages.ReverseResponse:
-        """Reverse refunds all or part of the committed amount.
-
-        It is rejected while an edit of the benefit is held.
+        """Reverse refunds all or part of what a reservation has spent. For an order, call RefundOrder.
 
         attempt: The attempt number for this benefit. Defaults to 1.
 
@@ -3012,7 +3003,7 @@ class ReservationService(Service):
         refund_id: str,
         correlation_id: str | None = None,
     ) -> messages.ReinstateResponse:
-        """Reinstate undoes a refund that was cancelled.
+        """Reinstate undoes a reservation's refund that was cancelled. For an order, call RefundOrder and set undo.
 
         attempt: The attempt number for this benefit. Defaults to 1.
 
@@ -5450,16 +5441,17 @@ class SagaService(Service):
         saga, unless the budget accepts late commits. The commands commit_order, commit and charge refund on cancel.
         The command release_order must be final.
 
-        hold_order takes the fields of HoldOrder, with revision 1 by default, but no lines, total or codes, because
-        a saga stores its inputs. Hold such a cart before the saga starts. The result has the sum in amount_minor,
+        hold_order makes reservations, all or none, which have no verdict. It takes the fields of HoldOrder, with
+        revision 1 by default, but no lines, total or codes, because a saga stores its inputs. For a verdict, hold
+        the cart before the saga starts, and commit it with commit_order. The result has the sum in amount_minor,
         and each amount in benefits. reserve also takes wallet, up_to and zero_cost, but no code. A quote may come
         from an earlier step, as in ${price.quote}.
 
-        commit_order takes revision. With paid, commit_order or the confirm of hold_order reports a payment, and is
-        never rejected. If the order has a total, the step counts as the payment of what its revision had due, so do
-        not report that payment again. It then requires revision, unless HoldOrder has made the order's only one.
-        Its cancel reverses the payment. While the order is underpaid, commit_order counts as a step that does not
-        respond, so no later step ships it.
+        commit_order takes revision. With paid, commit_order or the confirm of hold_order is never rejected. On an
+        order, the step counts as the payment of what its revision had due, so do not report that payment again. It
+        then requires revision, unless HoldOrder has made the order's only one. Its cancel reverses the payment.
+        While the order is underpaid, commit_order counts as a step that does not respond, so no later step ships
+        it.
 
         If a step is rejected, running steps finish before earlier steps are cancelled. A step that never responds
         is cancelled too. If that step is final, the other steps are cancelled, and the saga is STUCK.

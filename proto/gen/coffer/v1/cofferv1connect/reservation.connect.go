@@ -306,7 +306,9 @@ type ReservationServiceClient interface {
 	HoldCart(context.Context, *v1.HoldCartRequest) (*v1.HoldCartResponse, error)
 	// HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid
 	// order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision
-	// after each change. If the request has lines or a total, the response has the amount to charge.
+	// after each change. The request must have lines or a total, and the response has the amount to charge.
+	//
+	// While a reservation under the same id has money held or spent, a new revision is rejected with ILLEGAL_STATE.
 	//
 	// If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A
 	// rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
@@ -325,7 +327,7 @@ type ReservationServiceClient interface {
 	// your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the
 	// response's verdict is ORDER_VERDICT_SHIP.
 	//
-	// If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount is 0.
+	// The request must have revision and amount_minor, and payment_id unless the amount is 0.
 	// After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
 	//
 	// If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart,
@@ -334,6 +336,8 @@ type ReservationServiceClient interface {
 	// was revoked.
 	//
 	// A repeat spends nothing more, and returns the order's current verdict.
+	//
+	// For an id with reservations, the call commits each of them. It compares no payment, and returns no verdict.
 	CommitOrder(context.Context, *v1.CommitOrderRequest) (*v1.CommitOrderResponse, error)
 	// ReleaseOrder cancels an unpaid order, and returns the held money to its campaigns and gift cards. An abandoned cart
 	// or a declined bank card needs no call, because holds expire.
@@ -342,6 +346,8 @@ type ReservationServiceClient interface {
 	//
 	// The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call
 	// RefundOrder and set everything.
+	//
+	// For an id with reservations, the call releases each of them.
 	ReleaseOrder(context.Context, *v1.ReleaseOrderRequest) (*v1.ReleaseOrderResponse, error)
 	// RefundOrder reports that goods have come back, or that you have refunded money. First report the return, with its
 	// lines: campaigns and gift cards get their shares back, and the response says what you owe the customer. Refund that
@@ -353,8 +359,8 @@ type ReservationServiceClient interface {
 	// An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid
 	// out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
 	//
-	// Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without lines,
-	// the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
+	// For an id with reservations, everything refunds each of them, and undo takes that refund back. Any other refund is
+	// rejected with ILLEGAL_STATE; call Reverse instead.
 	RefundOrder(context.Context, *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error)
 	// ReversePayment reports that a payment has gone back, although no goods have. Call it after a chargeback, a
 	// cancelled authorization, a failed capture, or the refund of a duplicate payment. Once the whole payment is back,
@@ -368,16 +374,18 @@ type ReservationServiceClient interface {
 	// Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that
 	// revision's benefits are not spent: the payment is compared with the revision that was paid first.
 	//
-	// If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid
-	// out in full opens a case, because the customer has the money twice.
+	// If the order owes money, a reversal lowers that debt first. Reversing a payment that you have paid out in full opens
+	// a case, because the customer has the money twice.
 	//
 	// If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by
 	// facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then counts as
 	// gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected with
 	// FACT_ILLEGAL_STATE while the request for approval is open.
+	//
+	// Reservations have no payments, so the call is rejected for them with ILLEGAL_STATE.
 	ReversePayment(context.Context, *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error)
 	// GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the order, or to
-	// find out whether to ship and what you still owe.
+	// find out whether to ship and what you still owe. For an id with reservations, it lists them, and has no verdict.
 	//
 	// An unknown order is rejected with RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
@@ -387,39 +395,32 @@ type ReservationServiceClient interface {
 	ListOrdersToCollect(context.Context, *v1.ListOrdersToCollectRequest) (*v1.ListOrdersToCollectResponse, error)
 	// ListOwingOrders lists the orders that owe their customers money, oldest debt first.
 	ListOwingOrders(context.Context, *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error)
-	// Reserve holds an amount of a budget for one benefit of one order.
+	// Reserve holds an amount of a budget or wallet, for a caller that keeps its own orders. It is the fastest way to hold
+	// money. A reservation has no verdict, payments, facts or reconciliation.
 	//
-	// If the order has never had a HoldOrder, a reserve that arrives after the payment's success opens a case when it
-	// expires. On such an order, only a limit per customer stops one code under two benefit keys, and a zero-cost use
-	// returns only with its own refund or a cancellation fact.
+	// A coupon gives one id one discount, so a code that the id uses under another benefit key is rejected.
 	//
-	// On a cart, the commands for one benefit amend the current revision. A registered payment in flight still buys a
-	// benefit that you release.
+	// Do not reserve under the id of an order. The order takes no part of the reservation, and its verdict is REVIEW
+	// while the reservation has money held or spent.
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
-	// Commit spends all or part of a hold.
-	//
-	// It is refused while the order has a total with money due. Call CommitOrder then.
+	// Commit spends all or part of a reservation's hold. For an order, call CommitOrder.
 	Commit(context.Context, *v1.CommitRequest) (*v1.CommitResponse, error)
-	// Extend postpones the expiry of a hold.
+	// Extend postpones the expiry of a reservation's hold. For an order, hold the cart again.
 	Extend(context.Context, *v1.ExtendRequest) (*v1.ExtendResponse, error)
-	// Release returns a hold to its budget. If Release arrives before Reserve, the Reserve is rejected.
+	// Release returns a reservation's hold to its budget. If Release arrives before Reserve, the Reserve is rejected. For
+	// an order, hold the cart again without the benefit, or call ReleaseOrder.
 	Release(context.Context, *v1.ReleaseRequest) (*v1.ReleaseResponse, error)
 	// Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it
-	// when an order is paid after its hold has ended.
-	//
-	// Report the payment first. An order whose total has money due stays unpaid until then. On an unpaid order without a
-	// total, operation_id counts as the payment's id, so a payment with another id would look like a second payment.
+	// when a purchase is paid after its reservation's hold has ended. For an order, call CommitOrder.
 	//
 	// If the benefit has a LATE_COMMIT case, a reclaim of the amount under the commit's payment id, or without an id,
 	// counts as the repair. After the repair, that reclaim is rejected with ILLEGAL_STATE. A reclaim under another id
 	// leaves the case open while a part of the hold is left. If it was for the same payment, reclaim any rest and close
 	// the case without a repair.
 	Reclaim(context.Context, *v1.ReclaimRequest) (*v1.ReclaimResponse, error)
-	// Reverse refunds all or part of the committed amount.
-	//
-	// It is rejected while an edit of the benefit is held.
+	// Reverse refunds all or part of what a reservation has spent. For an order, call RefundOrder.
 	Reverse(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
-	// Reinstate undoes a refund that was cancelled.
+	// Reinstate undoes a reservation's refund that was cancelled. For an order, call RefundOrder and set undo.
 	Reinstate(context.Context, *v1.ReinstateRequest) (*v1.ReinstateResponse, error)
 	// Resolve determines the outcome of a command whose response was lost. It returns the recorded outcome, or voids the
 	// command so that it can never take effect.
@@ -483,7 +484,9 @@ type ReservationServiceHandler interface {
 	HoldCart(context.Context, *v1.HoldCartRequest) (*v1.HoldCartResponse, error)
 	// HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid
 	// order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision
-	// after each change. If the request has lines or a total, the response has the amount to charge.
+	// after each change. The request must have lines or a total, and the response has the amount to charge.
+	//
+	// While a reservation under the same id has money held or spent, a new revision is rejected with ILLEGAL_STATE.
 	//
 	// If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A
 	// rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
@@ -502,7 +505,7 @@ type ReservationServiceHandler interface {
 	// your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the
 	// response's verdict is ORDER_VERDICT_SHIP.
 	//
-	// If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount is 0.
+	// The request must have revision and amount_minor, and payment_id unless the amount is 0.
 	// After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
 	//
 	// If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart,
@@ -511,6 +514,8 @@ type ReservationServiceHandler interface {
 	// was revoked.
 	//
 	// A repeat spends nothing more, and returns the order's current verdict.
+	//
+	// For an id with reservations, the call commits each of them. It compares no payment, and returns no verdict.
 	CommitOrder(context.Context, *v1.CommitOrderRequest) (*v1.CommitOrderResponse, error)
 	// ReleaseOrder cancels an unpaid order, and returns the held money to its campaigns and gift cards. An abandoned cart
 	// or a declined bank card needs no call, because holds expire.
@@ -519,6 +524,8 @@ type ReservationServiceHandler interface {
 	//
 	// The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call
 	// RefundOrder and set everything.
+	//
+	// For an id with reservations, the call releases each of them.
 	ReleaseOrder(context.Context, *v1.ReleaseOrderRequest) (*v1.ReleaseOrderResponse, error)
 	// RefundOrder reports that goods have come back, or that you have refunded money. First report the return, with its
 	// lines: campaigns and gift cards get their shares back, and the response says what you owe the customer. Refund that
@@ -530,8 +537,8 @@ type ReservationServiceHandler interface {
 	// An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid
 	// out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
 	//
-	// Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without lines,
-	// the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
+	// For an id with reservations, everything refunds each of them, and undo takes that refund back. Any other refund is
+	// rejected with ILLEGAL_STATE; call Reverse instead.
 	RefundOrder(context.Context, *v1.RefundOrderRequest) (*v1.RefundOrderResponse, error)
 	// ReversePayment reports that a payment has gone back, although no goods have. Call it after a chargeback, a
 	// cancelled authorization, a failed capture, or the refund of a duplicate payment. Once the whole payment is back,
@@ -545,16 +552,18 @@ type ReservationServiceHandler interface {
 	// Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that
 	// revision's benefits are not spent: the payment is compared with the revision that was paid first.
 	//
-	// If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid
-	// out in full opens a case, because the customer has the money twice.
+	// If the order owes money, a reversal lowers that debt first. Reversing a payment that you have paid out in full opens
+	// a case, because the customer has the money twice.
 	//
 	// If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by
 	// facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then counts as
 	// gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected with
 	// FACT_ILLEGAL_STATE while the request for approval is open.
+	//
+	// Reservations have no payments, so the call is rejected for them with ILLEGAL_STATE.
 	ReversePayment(context.Context, *v1.ReversePaymentRequest) (*v1.ReversePaymentResponse, error)
 	// GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the order, or to
-	// find out whether to ship and what you still owe.
+	// find out whether to ship and what you still owe. For an id with reservations, it lists them, and has no verdict.
 	//
 	// An unknown order is rejected with RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
@@ -564,39 +573,32 @@ type ReservationServiceHandler interface {
 	ListOrdersToCollect(context.Context, *v1.ListOrdersToCollectRequest) (*v1.ListOrdersToCollectResponse, error)
 	// ListOwingOrders lists the orders that owe their customers money, oldest debt first.
 	ListOwingOrders(context.Context, *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error)
-	// Reserve holds an amount of a budget for one benefit of one order.
+	// Reserve holds an amount of a budget or wallet, for a caller that keeps its own orders. It is the fastest way to hold
+	// money. A reservation has no verdict, payments, facts or reconciliation.
 	//
-	// If the order has never had a HoldOrder, a reserve that arrives after the payment's success opens a case when it
-	// expires. On such an order, only a limit per customer stops one code under two benefit keys, and a zero-cost use
-	// returns only with its own refund or a cancellation fact.
+	// A coupon gives one id one discount, so a code that the id uses under another benefit key is rejected.
 	//
-	// On a cart, the commands for one benefit amend the current revision. A registered payment in flight still buys a
-	// benefit that you release.
+	// Do not reserve under the id of an order. The order takes no part of the reservation, and its verdict is REVIEW
+	// while the reservation has money held or spent.
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
-	// Commit spends all or part of a hold.
-	//
-	// It is refused while the order has a total with money due. Call CommitOrder then.
+	// Commit spends all or part of a reservation's hold. For an order, call CommitOrder.
 	Commit(context.Context, *v1.CommitRequest) (*v1.CommitResponse, error)
-	// Extend postpones the expiry of a hold.
+	// Extend postpones the expiry of a reservation's hold. For an order, hold the cart again.
 	Extend(context.Context, *v1.ExtendRequest) (*v1.ExtendResponse, error)
-	// Release returns a hold to its budget. If Release arrives before Reserve, the Reserve is rejected.
+	// Release returns a reservation's hold to its budget. If Release arrives before Reserve, the Reserve is rejected. For
+	// an order, hold the cart again without the benefit, or call ReleaseOrder.
 	Release(context.Context, *v1.ReleaseRequest) (*v1.ReleaseResponse, error)
 	// Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it
-	// when an order is paid after its hold has ended.
-	//
-	// Report the payment first. An order whose total has money due stays unpaid until then. On an unpaid order without a
-	// total, operation_id counts as the payment's id, so a payment with another id would look like a second payment.
+	// when a purchase is paid after its reservation's hold has ended. For an order, call CommitOrder.
 	//
 	// If the benefit has a LATE_COMMIT case, a reclaim of the amount under the commit's payment id, or without an id,
 	// counts as the repair. After the repair, that reclaim is rejected with ILLEGAL_STATE. A reclaim under another id
 	// leaves the case open while a part of the hold is left. If it was for the same payment, reclaim any rest and close
 	// the case without a repair.
 	Reclaim(context.Context, *v1.ReclaimRequest) (*v1.ReclaimResponse, error)
-	// Reverse refunds all or part of the committed amount.
-	//
-	// It is rejected while an edit of the benefit is held.
+	// Reverse refunds all or part of what a reservation has spent. For an order, call RefundOrder.
 	Reverse(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
-	// Reinstate undoes a refund that was cancelled.
+	// Reinstate undoes a reservation's refund that was cancelled. For an order, call RefundOrder and set undo.
 	Reinstate(context.Context, *v1.ReinstateRequest) (*v1.ReinstateResponse, error)
 	// Resolve determines the outcome of a command whose response was lost. It returns the recorded outcome, or voids the
 	// command so that it can never take effect.

@@ -117,16 +117,16 @@ type SagaServiceClient interface {
 	// unless the budget accepts late commits. The commands commit_order, commit and charge refund on cancel. The command
 	// release_order must be final.
 	//
-	// hold_order takes the fields of HoldOrder, with revision 1 by default, but no lines, total or codes, because a saga
-	// stores its inputs. Hold such a cart before the saga starts. The result has the sum in amount_minor, and each amount
-	// in benefits. reserve also takes wallet, up_to and zero_cost, but no code. A quote may come from an earlier step, as
-	// in ${price.quote}.
+	// hold_order makes reservations, all or none, which have no verdict. It takes the fields of HoldOrder, with revision 1
+	// by default, but no lines, total or codes, because a saga stores its inputs. For a verdict, hold the cart before the
+	// saga starts, and commit it with commit_order. The result has the sum in amount_minor, and each amount in benefits.
+	// reserve also takes wallet, up_to and zero_cost, but no code. A quote may come from an earlier step, as in
+	// ${price.quote}.
 	//
-	// commit_order takes revision. With paid, commit_order or the confirm of hold_order reports a payment, and is never
-	// rejected. If the order has a total, the step counts as the payment of what its revision had due, so do not report
-	// that payment again. It then requires revision, unless HoldOrder has made the order's only one. Its cancel reverses
-	// the payment. While the order is underpaid, commit_order counts as a step that does not respond, so no later step
-	// ships it.
+	// commit_order takes revision. With paid, commit_order or the confirm of hold_order is never rejected. On an order, the
+	// step counts as the payment of what its revision had due, so do not report that payment again. It then requires
+	// revision, unless HoldOrder has made the order's only one. Its cancel reverses the payment. While the order is
+	// underpaid, commit_order counts as a step that does not respond, so no later step ships it.
 	//
 	// If a step is rejected, running steps finish before earlier steps are cancelled. A step that never responds is
 	// cancelled too. If that step is final, the other steps are cancelled, and the saga is STUCK.
@@ -173,16 +173,16 @@ type SagaServiceHandler interface {
 	// unless the budget accepts late commits. The commands commit_order, commit and charge refund on cancel. The command
 	// release_order must be final.
 	//
-	// hold_order takes the fields of HoldOrder, with revision 1 by default, but no lines, total or codes, because a saga
-	// stores its inputs. Hold such a cart before the saga starts. The result has the sum in amount_minor, and each amount
-	// in benefits. reserve also takes wallet, up_to and zero_cost, but no code. A quote may come from an earlier step, as
-	// in ${price.quote}.
+	// hold_order makes reservations, all or none, which have no verdict. It takes the fields of HoldOrder, with revision 1
+	// by default, but no lines, total or codes, because a saga stores its inputs. For a verdict, hold the cart before the
+	// saga starts, and commit it with commit_order. The result has the sum in amount_minor, and each amount in benefits.
+	// reserve also takes wallet, up_to and zero_cost, but no code. A quote may come from an earlier step, as in
+	// ${price.quote}.
 	//
-	// commit_order takes revision. With paid, commit_order or the confirm of hold_order reports a payment, and is never
-	// rejected. If the order has a total, the step counts as the payment of what its revision had due, so do not report
-	// that payment again. It then requires revision, unless HoldOrder has made the order's only one. Its cancel reverses
-	// the payment. While the order is underpaid, commit_order counts as a step that does not respond, so no later step
-	// ships it.
+	// commit_order takes revision. With paid, commit_order or the confirm of hold_order is never rejected. On an order, the
+	// step counts as the payment of what its revision had due, so do not report that payment again. It then requires
+	// revision, unless HoldOrder has made the order's only one. Its cancel reverses the payment. While the order is
+	// underpaid, commit_order counts as a step that does not respond, so no later step ships it.
 	//
 	// If a step is rejected, running steps finish before earlier steps are cancelled. A step that never responds is
 	// cancelled too. If that step is final, the other steps are cancelled, and the saga is STUCK.

@@ -210,8 +210,10 @@ export type HoldOrderRequest = Message<"coffer.v1.HoldOrderRequest"> & {
 
   /**
    * The order's price in currency, with tax and shipping, before the listed benefits and without what was refunded.
-   * With it, the response says what is due, and up_to benefits take at most what the other benefits and the payments
-   * leave. A total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not count towards it.
+   * The response says what is due, and up_to benefits take at most what the other benefits and the payments leave. A
+   * total below those is rejected with TOTAL_TOO_LOW. Benefits in another currency do not count towards it.
+   *
+   * Required unless lines is set. A total alone becomes one line with the id "order", which no quote can divide.
    *
    * @generated from field: optional int64 total_minor = 9;
    */
@@ -219,8 +221,8 @@ export type HoldOrderRequest = Message<"coffer.v1.HoldOrderRequest"> & {
 
   /**
    * The goods and shipping, without what was returned. Their prices must add up to total_minor, which defaults to their
-   * sum. Coffer divides the benefits over the lines, so that a return can say who gets what. An edit has lines if, and
-   * only if, the paid revision has. Coffer adds the fees of earlier returns to its total.
+   * sum. Coffer divides the benefits over the lines, so that a return can say who gets what. In an edit, Coffer adds the
+   * fees of earlier returns to the total.
    *
    * In an exchange, the price of a paid line that you omit pays for the new goods, and the response has a note. If
    * nothing is due, commit with an amount of 0.
@@ -230,7 +232,7 @@ export type HoldOrderRequest = Message<"coffer.v1.HoldOrderRequest"> & {
   lines: PricedLine[];
 
   /**
-   * If positive, the up_to benefits pay all of the total, or leave at least this much due. It requires a total.
+   * If positive, the up_to benefits pay all of the total, or leave at least this much due.
    *
    * @generated from field: int64 minimum_charge_minor = 11;
    */
@@ -373,10 +375,8 @@ export type CartBenefit = Message<"coffer.v1.CartBenefit"> & {
 
   /**
    * The pricing of the benefit by order line, without refunded lines. It applies once the revision is paid. If unset,
-   * an earlier quote is kept and scaled to the amount. A cart with priced lines needs a quote only to name funders, or
-   * to divide a discount itself.
-   *
-   * Without priced lines, send a quote with every revision, and quote a gift card at the prices after discounts.
+   * an earlier quote is kept and scaled to the amount. You need a quote only to name funders, or to divide a discount
+   * yourself. If the request has a total alone, the quote can have only an id and funders.
    *
    * @generated from field: coffer.v1.Quote quote = 8;
    */
@@ -444,10 +444,9 @@ export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
 
   /**
    * The revision that the customer has paid for. Take it from the payment, because the cart may have changed since.
-   * Required if the order has a total.
+   * Required for an order.
    *
-   * Without a total, 0 means the revision that the payment is already bound to, or else the current revision. Without
-   * paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an
+   * Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an
    * unfinished payment of that revision.
    *
    * If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the
@@ -464,8 +463,8 @@ export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
   revision: bigint;
 
   /**
-   * Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order has a total, unless
-   * amount_minor is 0.
+   * Your provider's id for the payment, by which Coffer recognizes a repeat. Required for an order, unless amount_minor
+   * is 0.
    *
    * A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid order
    * and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid set to false.
@@ -494,7 +493,7 @@ export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
   paid: boolean;
 
   /**
-   * The amount that your provider has charged. Required if the order has a total.
+   * The amount that your provider has charged. Required for an order.
    *
    * A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected with
    * PAYMENT_TOO_LOW.
@@ -513,8 +512,8 @@ export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
   /**
    * The payment provider whose statements must list the payment, if you import statements. It requires payment_id.
    *
-   * If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment keeps
-   * the first channel that you name.
+   * Closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel that you
+   * name.
    *
    * @generated from field: string channel = 8;
    */
@@ -525,8 +524,8 @@ export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
    * payment. Send it with revision and with amount_minor 0, and without paid and payment_id. Commit each collection
    * later, under its own payment_id.
    *
-   * The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date counts,
-   * and may be up to a year ahead. An edit needs its own date.
+   * If the revision is paid already, the call only sets the date. The furthest date counts, and may be up to a year
+   * ahead. An edit needs its own date.
    *
    * @generated from field: google.protobuf.Timestamp collect_by_time = 9;
    */
@@ -643,9 +642,6 @@ export type RefundOrderRequest = Message<"coffer.v1.RefundOrderRequest"> & {
    * The units that have come back. The order's total falls by their price, each benefit gets its share back, and the
    * order owes the rest to the customer.
    *
-   * On an order without priced lines, each benefit returns what its quote allots to the units, and a benefit without a
-   * quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.
-   *
    * @generated from field: repeated coffer.v1.RefundLine lines = 3;
    */
   lines: RefundLine[];
@@ -661,12 +657,10 @@ export type RefundOrderRequest = Message<"coffer.v1.RefundOrderRequest"> & {
   amountsMinor: { [key: string]: bigint };
 
   /**
-   * Returns the whole order, including shipping. Omit lines, amounts_minor and payment_id, and report the payout
-   * separately.
+   * Returns the whole order, including shipping. It cannot be combined with lines, amounts_minor or payment_id.
    *
-   * The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. An order with priced
-   * lines then owes the customer's money. If you do send payment_id or keep_wallets, Coffer assumes that this money has
-   * already gone back.
+   * The call refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. The order then owes
+   * the customer's money, so report the payout separately.
    *
    * While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report one late.
    *
@@ -688,18 +682,15 @@ export type RefundOrderRequest = Message<"coffer.v1.RefundOrderRequest"> & {
    * For a payout, the payment that your provider has refunded.
    *
    * A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and opens a
-   * case if it still does not fit after facts.deadline. Refunding everything of a duplicate payment returns no benefit.
+   * case if it still does not fit after facts.deadline.
    *
    * @generated from field: string payment_id = 7;
    */
   paymentId: string;
 
   /**
-   * If everything is set, leaves gift cards and store credit spent.
-   *
-   * It says that only the bank payment has gone back. For a chargeback, prefer ReversePayment.
-   * If the request has payment_id and another
-   * payment stands, only the benefits that the named payment bought return.
+   * A new refund that sets this field is rejected with INVALID_ARGUMENT, unless it is the repair of a case. If a payment
+   * has gone back and gift cards are to stay spent, call ReversePayment.
    *
    * @generated from field: bool keep_wallets = 8;
    */
@@ -713,11 +704,6 @@ export type RefundOrderRequest = Message<"coffer.v1.RefundOrderRequest"> & {
    * total as it is. It first pays back an overpayment, and then what the order owes. A payout beyond what is owed, or
    * before its return, leaves the order UNDERPAID.
    *
-   * On an order without priced lines, the total falls by this amount and the benefits' shares. If the request refunds
-   * nothing else, the amount first pays back an overpayment, and the rest counts as goodwill or a partial capture. If
-   * you refund lines without this amount, Coffer cannot say what is due for an edit until you repeat the refund with
-   * the amount.
-   *
    * @generated from field: optional int64 payment_amount_minor = 9;
    */
   paymentAmountMinor?: bigint | undefined;
@@ -726,7 +712,7 @@ export type RefundOrderRequest = Message<"coffer.v1.RefundOrderRequest"> & {
    * The part of the returned lines' price that you keep, such as a restocking fee.
    *
    * The fee comes from what the customer paid in money, and then from the shares of gift cards and store credit. It
-   * stays in the order's total, and requires priced lines.
+   * stays in the order's total.
    *
    * @generated from field: int64 fee_minor = 10;
    */
@@ -735,8 +721,8 @@ export type RefundOrderRequest = Message<"coffer.v1.RefundOrderRequest"> & {
   /**
    * An amount that you want to give back although no goods come back. The order then owes this amount.
    *
-   * Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be combined
-   * with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
+   * Goodwill lowers the order's total and the lines' money shares. It cannot be combined with lines,
+   * amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
    *
    * @generated from field: int64 goodwill_minor = 11;
    */
@@ -1012,7 +998,7 @@ export type OrderRefund = Message<"coffer.v1.OrderRefund"> & {
   otherPaymentIds: string[];
 
   /**
-   * Set for a return or goodwill on an order with priced lines.
+   * Set for a return or goodwill.
    *
    * @generated from field: coffer.v1.OrderReturn returned = 11;
    */
@@ -1406,7 +1392,8 @@ export const ListOrdersResponseSchema: GenMessage<ListOrdersResponse> = /*@__PUR
   messageDesc(file_coffer_v1_reservation, 21);
 
 /**
- * PaidOrder is the current state of an order that has been paid. An order without a total has no currency or amounts.
+ * PaidOrder is the current state of an order that has been paid. Reservations that were committed together may be listed
+ * too, without a verdict.
  *
  * @generated from message coffer.v1.PaidOrder
  */
@@ -1814,8 +1801,8 @@ export type Order = Message<"coffer.v1.Order"> & {
   replayed: boolean;
 
   /**
-   * Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include refunds.
-   * Empty otherwise.
+   * Why a payment did not spend all of its revision, which amounts of a HoldOrder were taken to include refunds, or
+   * which reservation shares the order's id. Empty otherwise.
    *
    * @generated from field: string note = 5;
    */
@@ -1829,7 +1816,7 @@ export type Order = Message<"coffer.v1.Order"> & {
   refund?: OrderRefund | undefined;
 
   /**
-   * The total of the revision, less later refunds, and its currency. Unset if the revision states none.
+   * The total of the revision, less later refunds, and its currency. Reservations need none.
    *
    * @generated from field: optional int64 total_minor = 7;
    */
@@ -1842,7 +1829,7 @@ export type Order = Message<"coffer.v1.Order"> & {
 
   /**
    * The amount to charge: the total, less the benefits and the payments that stand. It is never negative, and expiry
-   * does not change it. Unset without a total, or if the amount of a payment or a refund is unknown.
+   * does not change it. Unset without total_minor, or if the amount of a payment or a refund is unknown.
    *
    * @generated from field: optional int64 due_minor = 9;
    */
@@ -1870,7 +1857,7 @@ export type Order = Message<"coffer.v1.Order"> & {
   verdictRevision: bigint;
 
   /**
-   * How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0, as without a total.
+   * How much is missing if the order is underpaid, or too much if it is overpaid. Otherwise 0.
    *
    * @generated from field: int64 difference_minor = 13;
    */
@@ -1884,7 +1871,7 @@ export type Order = Message<"coffer.v1.Order"> & {
   region: string;
 
   /**
-   * What the customer is still owed for returns and goodwill. It is 0 without priced lines.
+   * What the customer is still owed for returns and goodwill.
    *
    * @generated from field: int64 owed_minor = 15;
    */
@@ -1975,7 +1962,7 @@ export type BenefitState = Message<"coffer.v1.BenefitState"> & {
   expireTime?: Timestamp | undefined;
 
   /**
-   * The attempt, for Commit, Extend, Release and Reclaim of this benefit alone. Refunds do not need it.
+   * The attempt, which Commit, Extend, Release and Reclaim of a reservation take. Refunds do not need it.
    *
    * @generated from field: uint32 attempt = 10;
    */
@@ -2126,7 +2113,7 @@ export type Quote = Message<"coffer.v1.Quote"> & {
 
   /**
    * The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount.
-   * Required, except in a cart with priced lines.
+   * Required, except in HoldOrder.
    *
    * @generated from field: repeated coffer.v1.QuoteLine lines = 3;
    */
@@ -3829,12 +3816,14 @@ export const OrderStatusSchema: GenEnum<OrderStatus> = /*@__PURE__*/
 
 /**
  * OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are
- * spent and the payments that stand. Without a total, it follows the note and the refunds.
+ * spent and the payments that stand.
  *
  * @generated from enum coffer.v1.OrderVerdict
  */
 export enum OrderVerdict {
   /**
+   * The id has reservations, which have no verdict.
+   *
    * @generated from enum value: ORDER_VERDICT_UNSPECIFIED = 0;
    */
   UNSPECIFIED = 0,
@@ -3869,15 +3858,15 @@ export enum OrderVerdict {
   OVERPAID = 4,
 
   /**
-   * The whole order is refunded. With priced lines, only shipping and fees are left, and money may still be owed.
+   * The whole order is refunded. Only shipping and fees are left, and money may still be owed.
    *
    * @generated from enum value: ORDER_VERDICT_REFUNDED = 5;
    */
   REFUNDED = 5,
 
   /**
-   * Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being changed or
-   * is archived.
+   * Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being changed, is
+   * archived, or shares its id with a reservation.
    *
    * @generated from enum value: ORDER_VERDICT_REVIEW = 6;
    */
@@ -3978,7 +3967,11 @@ export const RowStatusSchema: GenEnum<RowStatus> = /*@__PURE__*/
 /**
  * ReservationService spends budgets on the benefits of orders, such as coupons. PriceCart shows what a cart costs.
  * HoldCart holds its benefits, which are then committed, released or left to expire. RefundOrder returns what was
- * spent. Reserve, Commit, Release and Reverse hold and spend one benefit.
+ * spent.
+ *
+ * An order has priced lines. Only an order has a verdict, payments, facts and reconciliation. If you keep your own
+ * orders, use reservations instead: Reserve, Commit, Release and Reverse each move one amount. Use an id for an order or
+ * for reservations, not for both. A new command on one benefit of an order is rejected with ILLEGAL_STATE.
  *
  * Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id. The
  * repeat moves no more money, and returns the order's current state, which may differ from the first response.
@@ -4033,7 +4026,9 @@ export const ReservationService: GenService<{
   /**
    * HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid
    * order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision
-   * after each change. If the request has lines or a total, the response has the amount to charge.
+   * after each change. The request must have lines or a total, and the response has the amount to charge.
+   *
+   * While a reservation under the same id has money held or spent, a new revision is rejected with ILLEGAL_STATE.
    *
    * If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A
    * rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
@@ -4060,7 +4055,7 @@ export const ReservationService: GenService<{
    * your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the
    * response's verdict is ORDER_VERDICT_SHIP.
    *
-   * If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount is 0.
+   * The request must have revision and amount_minor, and payment_id unless the amount is 0.
    * After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
    *
    * If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart,
@@ -4069,6 +4064,8 @@ export const ReservationService: GenService<{
    * was revoked.
    *
    * A repeat spends nothing more, and returns the order's current verdict.
+   *
+   * For an id with reservations, the call commits each of them. It compares no payment, and returns no verdict.
    *
    * @generated from rpc coffer.v1.ReservationService.CommitOrder
    */
@@ -4085,6 +4082,8 @@ export const ReservationService: GenService<{
    *
    * The release of a paid order is rejected with ILLEGAL_STATE and changes nothing. To cancel a paid order, call
    * RefundOrder and set everything.
+   *
+   * For an id with reservations, the call releases each of them.
    *
    * @generated from rpc coffer.v1.ReservationService.ReleaseOrder
    */
@@ -4104,8 +4103,8 @@ export const ReservationService: GenService<{
    * An approval rule for refunds counts the whole value of a return, except money that the same call reports as paid
    * out. An archived order answers GONE, and also gets a case if the call names a payment or is an undo.
    *
-   * Returns and payouts need priced lines, which HoldCart records. For an order that HoldOrder has held without lines,
-   * the call refunds the benefits and lists their shares, but cannot say what the customer is owed.
+   * For an id with reservations, everything refunds each of them, and undo takes that refund back. Any other refund is
+   * rejected with ILLEGAL_STATE; call Reverse instead.
    *
    * @generated from rpc coffer.v1.ReservationService.RefundOrder
    */
@@ -4127,13 +4126,15 @@ export const ReservationService: GenService<{
    * Otherwise the verdict is UNPAID, which opens no case. If the customer then pays for an older revision, that
    * revision's benefits are not spent: the payment is compared with the revision that was paid first.
    *
-   * If the order owes money, a reversal lowers that debt first. Reversing a payment for priced lines that you have paid
-   * out in full opens a case, because the customer has the money twice.
+   * If the order owes money, a reversal lowers that debt first. Reversing a payment that you have paid out in full opens
+   * a case, because the customer has the money twice.
    *
    * If the reversal's approval is denied, or some benefits are archived, the verdict is REVIEW, and a case opens by
    * facts.deadline. If the reversal was a mistake, undo it. Otherwise call ResolveFact: the payment then counts as
    * gone, the benefits stay spent, and a new case shows what the order lacks. ResolveFact is rejected with
    * FACT_ILLEGAL_STATE while the request for approval is open.
+   *
+   * Reservations have no payments, so the call is rejected for them with ILLEGAL_STATE.
    *
    * @generated from rpc coffer.v1.ReservationService.ReversePayment
    */
@@ -4144,7 +4145,7 @@ export const ReservationService: GenService<{
   },
   /**
    * GetOrder returns an order with its verdict, lines, benefits, payments and refunds. Use it to show the order, or to
-   * find out whether to ship and what you still owe.
+   * find out whether to ship and what you still owe. For an id with reservations, it lists them, and has no verdict.
    *
    * An unknown order is rejected with RESERVATION_NOT_FOUND.
    *
@@ -4186,14 +4187,13 @@ export const ReservationService: GenService<{
     output: typeof ListOwingOrdersResponseSchema;
   },
   /**
-   * Reserve holds an amount of a budget for one benefit of one order.
+   * Reserve holds an amount of a budget or wallet, for a caller that keeps its own orders. It is the fastest way to hold
+   * money. A reservation has no verdict, payments, facts or reconciliation.
    *
-   * If the order has never had a HoldOrder, a reserve that arrives after the payment's success opens a case when it
-   * expires. On such an order, only a limit per customer stops one code under two benefit keys, and a zero-cost use
-   * returns only with its own refund or a cancellation fact.
+   * A coupon gives one id one discount, so a code that the id uses under another benefit key is rejected.
    *
-   * On a cart, the commands for one benefit amend the current revision. A registered payment in flight still buys a
-   * benefit that you release.
+   * Do not reserve under the id of an order. The order takes no part of the reservation, and its verdict is REVIEW
+   * while the reservation has money held or spent.
    *
    * @generated from rpc coffer.v1.ReservationService.Reserve
    */
@@ -4203,9 +4203,7 @@ export const ReservationService: GenService<{
     output: typeof ReserveResponseSchema;
   },
   /**
-   * Commit spends all or part of a hold.
-   *
-   * It is refused while the order has a total with money due. Call CommitOrder then.
+   * Commit spends all or part of a reservation's hold. For an order, call CommitOrder.
    *
    * @generated from rpc coffer.v1.ReservationService.Commit
    */
@@ -4215,7 +4213,7 @@ export const ReservationService: GenService<{
     output: typeof CommitResponseSchema;
   },
   /**
-   * Extend postpones the expiry of a hold.
+   * Extend postpones the expiry of a reservation's hold. For an order, hold the cart again.
    *
    * @generated from rpc coffer.v1.ReservationService.Extend
    */
@@ -4225,7 +4223,8 @@ export const ReservationService: GenService<{
     output: typeof ExtendResponseSchema;
   },
   /**
-   * Release returns a hold to its budget. If Release arrives before Reserve, the Reserve is rejected.
+   * Release returns a reservation's hold to its budget. If Release arrives before Reserve, the Reserve is rejected. For
+   * an order, hold the cart again without the benefit, or call ReleaseOrder.
    *
    * @generated from rpc coffer.v1.ReservationService.Release
    */
@@ -4236,10 +4235,7 @@ export const ReservationService: GenService<{
   },
   /**
    * Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it
-   * when an order is paid after its hold has ended.
-   *
-   * Report the payment first. An order whose total has money due stays unpaid until then. On an unpaid order without a
-   * total, operation_id counts as the payment's id, so a payment with another id would look like a second payment.
+   * when a purchase is paid after its reservation's hold has ended. For an order, call CommitOrder.
    *
    * If the benefit has a LATE_COMMIT case, a reclaim of the amount under the commit's payment id, or without an id,
    * counts as the repair. After the repair, that reclaim is rejected with ILLEGAL_STATE. A reclaim under another id
@@ -4254,9 +4250,7 @@ export const ReservationService: GenService<{
     output: typeof ReclaimResponseSchema;
   },
   /**
-   * Reverse refunds all or part of the committed amount.
-   *
-   * It is rejected while an edit of the benefit is held.
+   * Reverse refunds all or part of what a reservation has spent. For an order, call RefundOrder.
    *
    * @generated from rpc coffer.v1.ReservationService.Reverse
    */
@@ -4266,7 +4260,7 @@ export const ReservationService: GenService<{
     output: typeof ReverseResponseSchema;
   },
   /**
-   * Reinstate undoes a refund that was cancelled.
+   * Reinstate undoes a reservation's refund that was cancelled. For an order, call RefundOrder and set undo.
    *
    * @generated from rpc coffer.v1.ReservationService.Reinstate
    */
