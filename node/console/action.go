@@ -1,7 +1,6 @@
 package console
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -92,11 +91,11 @@ var actions = map[string]action{
 	"reclaim": {cofferv1connect.ReservationServiceReclaimProcedure, (*visit).confirmReclaim, (*visit).reclaim, "The funds were reclaimed and spent."},
 	"resolve": {cofferv1connect.ReservationServiceResolveProcedure, (*visit).confirmResolve, (*visit).resolve, "The request is resolved: it either took effect earlier or is now void."},
 
-	returnPath:      {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmReturn, (*visit).enterReturn, "The return was recorded."},
-	payoutPath:      {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmPayout, (*visit).recordPayout, "The payout was recorded."},
-	"store-credit":  {cofferv1connect.CreditServiceCreateWalletProcedure, (*visit).confirmStoreCredit, (*visit).giveStoreCredit, "The store credit was given."},
-	undoRefundPath:  {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmUndoRefund, (*visit).undoRefund, "It is undone."},
-	refundOrderPath: {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmRefundOrder, (*visit).refundOrder, "The refund was recorded."},
+	returnPath:       {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmReturn, (*visit).enterReturn, "The return was recorded."},
+	payoutPath:       {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmPayout, (*visit).recordPayout, "The payout was recorded."},
+	"store-credit":   {cofferv1connect.CreditServiceCreateWalletProcedure, (*visit).confirmStoreCredit, (*visit).giveStoreCredit, "The store credit was given."},
+	undoRefundPath:   {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmUndoRefund, (*visit).undoRefund, "It is undone."},
+	releaseOrderPath: {cofferv1connect.ReservationServiceReleaseOrderProcedure, (*visit).confirmReleaseOrder, (*visit).releaseOrder, "The holds were released."},
 
 	collectPath:        {cofferv1connect.ReservationServiceCommitOrderProcedure, (*visit).confirmCollection, (*visit).recordCollection, "The collection was recorded."},
 	collectByPath:      {cofferv1connect.ReservationServiceCommitOrderProcedure, (*visit).confirmCollectBy, (*visit).setCollectBy, "The date was saved."},
@@ -221,9 +220,6 @@ func (v *visit) submit(a action) {
 		v.submitting = false
 		if d := detailOf(err); d.GetReason() == approvalRequired { // show the new approval request, so that the form is not resubmitted
 			to, err = v.To("approval", "id", d.GetApprovalId()), nil
-		}
-		if other, ok := errors.AsType[redirectError](err); ok {
-			to, err = string(other), nil
 		}
 		if err == nil {
 			if to != "" {

@@ -108,7 +108,7 @@ func (v *visit) fund() (string, error) {
 	return v.successURL(err, "budget", "id", m.GetBudget())
 }
 
-// orderForm returns the base confirmation page for an attempt of an order's benefit.
+// orderForm returns the base confirmation page for an attempt of a reservation.
 func (v *visit) orderForm(title string, r *cofferv1.Reservation) *confirmation {
 	benefit := r.GetBenefitKey()
 	if r.GetAttempt() > 1 {
@@ -129,10 +129,6 @@ func isFreeUse(r *cofferv1.Reservation) bool {
 func unitsFieldName(line int) string { return "units" + strconv.Itoa(line) }
 
 func (v *visit) confirmRefund() (*confirmation, error) {
-	if err := leadToReturn(v); err != nil {
-		return nil, err
-	}
-
 	r, err := v.reservation()
 	if err != nil {
 		return nil, err
@@ -197,10 +193,6 @@ func (v *visit) refundRequest(r *cofferv1.Reservation) (m *cofferv1.ReverseReque
 }
 
 func (v *visit) refund() (string, error) {
-	if err := leadToReturn(v); err != nil {
-		return "", err
-	}
-
 	r, err := v.reservation()
 	if err != nil {
 		return "", err

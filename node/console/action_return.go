@@ -28,11 +28,8 @@ const (
 	cardsOverride  = "Accept the return even if they are spent"
 )
 
-// HasLines reports whether the order has priced lines, even if all have come back.
-func (s orderSummary) HasLines() bool {
-	isReturn := func(r *cofferv1.OrderRefund) bool { return r.GetReturned() != nil }
-	return len(s.GetLines()) > 0 || slices.ContainsFunc(s.GetRefunds(), isReturn)
-}
+// keyedField names a field after an ID rather than a position, so that a form keeps its meaning if the order is edited.
+func keyedField(prefix, id string) string { return prefix + "_" + hex.EncodeToString([]byte(id)) }
 
 // Returnable reports whether the order has paid lines that can come back.
 func (s orderSummary) Returnable() bool {
@@ -50,23 +47,13 @@ func (s orderSummary) Shares(l *cofferv1.PricedLineShares) string {
 	return strings.Join(parts, ", ")
 }
 
-// orderWithLines returns the summary of an order that must have priced lines.
+// orderWithLines returns the summary of an ID that must be an order.
 func (v *visit) orderWithLines(id string) (orderSummary, error) {
 	s, err := v.orderSummary(id)
-	if err == nil && !s.HasLines() {
-		return s, notFoundError("This order has no priced lines.")
+	if err == nil && !s.IsOrder() {
+		return s, notFoundError("This ID has no order with priced lines.")
 	}
 	return s, err
-}
-
-// leadToReturn returns a redirectError if the request's order has priced lines. On such an order, a refund of a coupon of
-// 10.00 would lower the campaign's cost by 10.00, and give the customer nothing.
-func leadToReturn(v *visit) error {
-	s, err := v.orderSummary(v.arg("id"))
-	if s.HasLines() {
-		return redirectError(v.To(returnPath, "id", v.arg("id")))
-	}
-	return err
 }
 
 func (v *visit) confirmReturn() (*confirmation, error) {

@@ -107,7 +107,7 @@ func (v *visit) previewUndoRefund(form *confirmation, s orderSummary) error {
 		return err
 	}
 
-	if s.HasLines() {
+	if s.IsOrder() {
 		form.order = s.GetOrder()
 	}
 	if err := v.preview(form, nil, orderPreview(&cofferv1.Command{Command: &cofferv1.Command_RefundOrder{RefundOrder: m}})); err != nil {

@@ -157,18 +157,8 @@ func detailOf(err error) *cofferv1.ErrorDetail {
 
 // renderError renders the error page for err.
 func (v *visit) renderError(err error) {
-	if to, ok := errors.AsType[redirectError](err); ok {
-		seeOther(v.w, string(to))
-		return
-	}
 	v.renderUserError(userErrorOf(err))
 }
-
-// redirectError is the error of an action that does not apply. It holds the URL of the action that does.
-type redirectError string
-
-// Error returns the message.
-func (e redirectError) Error() string { return "see " + string(e) }
 
 // renderUserError renders the error page.
 func (v *visit) renderUserError(problem userError) {

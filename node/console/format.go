@@ -149,7 +149,7 @@ var displayNames = map[string]string{
 	"ENTRY_TYPE_RESERVE": "hold", "ENTRY_TYPE_ADJUST": "hold changed", "ENTRY_TYPE_EXTEND": "hold extended", "ENTRY_TYPE_EXPIRE": "hold expired", "ENTRY_TYPE_COMMIT": "spend",
 	"ENTRY_TYPE_REVERSE": "refund", "ENTRY_TYPE_REINSTATE": "refund undone", "ENTRY_TYPE_VOID": "grant voided", "ENTRY_TYPE_UNDO_VOID": "void undone", "APPROVAL_ACT_ASKED": "requested",
 	"RESERVATION_STATE_REJECTED": "refused", "CODE_KIND_UNIQUE": "private", "AVAILABILITY_USED": "used up",
-	"ORDER_VERDICT_SHIP": "paid", "ORDER_VERDICT_UNPAID": "not paid", "ORDER_VERDICT_REVIEW": needsReview,
+	"ORDER_VERDICT_UNSPECIFIED": "no verdict", "ORDER_VERDICT_SHIP": "paid", "ORDER_VERDICT_UNPAID": "not paid", "ORDER_VERDICT_REVIEW": needsReview,
 }
 
 // caseLabels describes the kinds of cases.

@@ -17,7 +17,7 @@ type orderPage struct {
 	Summary    orderSummary // empty for a charge
 	IsCharge   bool
 	Attributes map[string]string
-	// Timeline has every event. Story, which only an order with a total has, leaves out those of single benefits.
+	// Timeline has every event. Story, which reservations do not have, leaves out those of single benefits.
 	Timeline, Story []timelineRow
 	Refusals        []timelineRow  // what the order's carts were refused, which neither of the two repeats
 	Waiting         []*approvalRow // open requests
@@ -53,7 +53,7 @@ func showOrder(v *visit) (*page, error) {
 	}
 
 	d.Actions = v.orderActions(id, d.Summary)
-	if d.Summary.HasTotal() {
+	if d.Summary.IsOrder() {
 		d.Story = withHistory(plainRows(d.Timeline), res.GetHistory())
 	} else {
 		d.Timeline = withHistory(d.Timeline, res.GetHistory())

@@ -6,7 +6,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// bill holds the sums of an order with a total. Goods, discounts and gift cards are net of returns. Goodwill and
+// bill holds the sums of an order. Goods, discounts and gift cards are net of returns. Goodwill and
 // write-offs leave the prices as they are:
 //
 //	goods       80.00   shoes and one sock; the other sock has come back
@@ -49,7 +49,7 @@ type concession struct {
 	Amount int64
 }
 
-// Bill adds up an order that has a total.
+// Bill adds up an order.
 func (s orderSummary) Bill() bill {
 	o := s.GetOrder()
 	r := bill{ToPay: o.GetTotalMinor()}
@@ -62,12 +62,9 @@ func (s orderSummary) Bill() bill {
 		lowered += shares.GetLine().GetPriceMinor()
 	}
 
-	r.Subtotal = o.GetTotalMinor()
-	if s.HasLines() {
-		r.UnpaidEdit = o.GetTotalMinor() - lowered
-		r.Subtotal = listed - r.Tax + r.UnpaidEdit
-		r.Concessions = s.concessions(lowered - listed)
-	}
+	r.UnpaidEdit = o.GetTotalMinor() - lowered
+	r.Subtotal = listed - r.Tax + r.UnpaidEdit
+	r.Concessions = s.concessions(lowered - listed)
 
 	var discounts, wallets []*benefitRow
 	for _, p := range s.BenefitRows {
@@ -167,9 +164,9 @@ func (v *visit) orderActions(id string, s orderSummary) (links []link) {
 		{"store-credit", "Give store credit…", "order", owes},
 		{"collect", "Record collection…", "id", s.TakesCollection()},
 		{returnPath, "Return…", "id", s.Returnable()},
-		{refundOrderPath, "Refund order…", "id", s.Refundable()},
 		{"collect-by", "Extend date…", "id", s.AwaitsMoney()},
 		{"collect-by", "Collect later…", "id", s.TakesCollection() && s.LacksDate()},
+		{releaseOrderPath, "Release holds…", "id", s.holdsFunds()},
 	} {
 		if a.applies && v.Can(a.action) {
 			links = append(links, link{To: v.To(a.action, a.parameter, id), Name: a.name})

@@ -80,7 +80,7 @@ func (s orderSummary) TakesCollection() bool {
 	o := s.GetOrder()
 	underpaid := o.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID && !s.lacksBenefit()
 	mayStillPay := o.GetWrittenOffMinor() > 0 && o.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_REFUNDED
-	return s.HasLines() && (s.AwaitsMoney() || underpaid || mayStillPay)
+	return s.IsOrder() && (s.AwaitsMoney() || underpaid || mayStillPay)
 }
 
 // unpaid returns what the customer has yet to pay, whether or not it has a date.
@@ -100,7 +100,7 @@ func (s orderSummary) AwaitsMoney() bool { return s.GetOrder().GetToCollectMinor
 func (s orderSummary) LacksDate() bool {
 	underpaid := s.GetOrder().GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID
 	hasOtherCause := s.lacksBenefit() || slices.ContainsFunc(s.GetPayments(), hasGivenBack)
-	return underpaid && s.HasLines() && !s.AwaitsMoney() && !hasOtherCause
+	return underpaid && !s.AwaitsMoney() && !hasOtherCause
 }
 
 // collection says what is to collect, such as "90.00 USD by 14 March".

@@ -75,7 +75,7 @@ func succeededRow(p *cofferv1.OrderPayment) orderPayment {
 // refundablePayments returns the payments of which a refund can state an amount.
 func (s orderSummary) refundablePayments() (payments []*cofferv1.OrderPayment) {
 	for _, p := range s.GetPayments() {
-		counts := s.HasTotal() && p.GetCurrency() == s.GetOrder().GetCurrency()
+		counts := p.GetCurrency() == s.GetOrder().GetCurrency()
 		if counts && p.GetPaymentId() != "" && p.GetStandingMinor() > 0 {
 			payments = append(payments, p)
 		}
@@ -126,19 +126,4 @@ func describeReturn(r *cofferv1.OrderReturn, currency string) (parts []string) {
 		parts = append(parts, money.Text(r.GetOwedMinor(), currency)+" in money")
 	}
 	return parts
-}
-
-// hasRefundedDuplicate reports whether one payment is left after the refund of its duplicates. The order's paid revision
-// may then be that of a refunded payment.
-func (s orderSummary) hasRefundedDuplicate() bool {
-	payments := s.GetPaymentIds()
-	kept := slices.DeleteFunc(slices.Clone(payments), s.isRefundedDuplicate)
-	return len(payments) > 1 && len(kept) == 1
-}
-
-func (s orderSummary) isRefundedDuplicate(payment string) bool {
-	return slices.ContainsFunc(s.GetRefunds(), func(r *cofferv1.OrderRefund) bool {
-		applied := r.GetState() == cofferv1.OrderRefundState_ORDER_REFUND_STATE_APPLIED
-		return applied && payment != "" && r.GetSparePaymentId() == payment
-	})
 }

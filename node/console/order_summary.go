@@ -58,14 +58,29 @@ func (s orderSummary) Returns() []*cofferv1.OrderRefund {
 	return slices.DeleteFunc(slices.Clone(s.GetRefunds()), (*cofferv1.OrderRefund).GetNeverReceived)
 }
 
-// HasTotal reports whether the order's revision states its total.
-func (s orderSummary) HasTotal() bool { return s.GetOrder() != nil && s.GetOrder().TotalMinor != nil }
+// IsOrder reports whether the ID has priced lines, even if all have come back. Any other ID has at most reservations.
+func (s orderSummary) IsOrder() bool {
+	isReturn := func(r *cofferv1.OrderRefund) bool { return r.GetReturned() != nil }
+	return len(s.GetLines()) > 0 || slices.ContainsFunc(s.GetRefunds(), isReturn)
+}
 
-// Refundable reports whether the order can be refunded as a whole. One with priced lines has returns instead.
-func (s orderSummary) Refundable() bool {
-	spent := func(b *cofferv1.BenefitState) bool {
-		return b.GetCommittedMinor() > b.GetReversedMinor() || b.GetState() == cofferv1.ReservationState_RESERVATION_STATE_COMMITTED
+// IsReservation reports whether r takes commands of its own. Beside an order, that is a reservation which keeps the order
+// in review.
+func (s orderSummary) IsReservation(r *cofferv1.Reservation) bool {
+	if !s.IsOrder() {
+		return true
 	}
-	hasValue := slices.ContainsFunc(s.GetOrder().GetBenefits(), spent) || len(s.refundablePayments()) > 0
-	return hasValue && !s.GetArchived() && !s.HasLines()
+
+	isBenefit := slices.ContainsFunc(s.GetOrder().GetBenefits(), func(b *cofferv1.BenefitState) bool { return b.GetBenefitKey() == r.GetBenefitKey() })
+	hasMoney := r.GetHeldMinor() > 0 || r.GetCommittedMinor() > r.GetReversedMinor() || isFreeUse(r)
+	inReview := s.GetOrder().GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_REVIEW
+	return inReview && hasMoney && !isBenefit
+}
+
+// holdsFunds reports whether an order holds any of its benefits.
+func (s orderSummary) holdsFunds() bool {
+	isHeld := func(b *cofferv1.BenefitState) bool {
+		return b.GetHeldMinor() > 0 || b.GetState() == cofferv1.ReservationState_RESERVATION_STATE_RESERVED
+	}
+	return s.IsOrder() && slices.ContainsFunc(s.GetOrder().GetBenefits(), isHeld)
 }

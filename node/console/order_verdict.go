@@ -38,6 +38,9 @@ func (s orderSummary) Advice() advice {
 	}
 
 	switch s.GetOrder().GetVerdict() {
+	case cofferv1.OrderVerdict_ORDER_VERDICT_UNSPECIFIED: // reservations have no verdict
+		return advice{Label: enumLabel(s.GetStatus())}
+
 	case cofferv1.OrderVerdict_ORDER_VERDICT_SHIP:
 		if s.AwaitsMoney() {
 			return s.adviseCollecting()
@@ -59,12 +62,12 @@ func (s orderSummary) Advice() advice {
 		if s.GetOrder().GetDifferenceMinor() > 0 {
 			problem = "The customer has given " + s.difference() + " too little."
 		}
-		if s.HasLines() && slices.ContainsFunc(s.GetPayments(), hasGivenBack) {
+		if slices.ContainsFunc(s.GetPayments(), hasGivenBack) {
 			problem += " If money went back for goods or as goodwill, enter that return."
 		}
 
 		next := " Collect the difference, refund the order, or have an operator accept the difference."
-		if s.HasLines() && !slices.ContainsFunc(s.GetPayments(), keepsMoney) { // there is no money to refund
+		if !slices.ContainsFunc(s.GetPayments(), keepsMoney) { // there is no money to refund
 			next = " Collect the difference, enter a return of everything, or have an operator accept the difference."
 		}
 		if s.LacksDate() {
@@ -85,7 +88,7 @@ func (s orderSummary) Advice() advice {
 		if s.owesRefund() {
 			return advice{Label: refundDue}
 		}
-		if s.HasLines() && !slices.ContainsFunc(s.GetPayments(), hasMoney) { // as with a refused parcel
+		if !slices.ContainsFunc(s.GetPayments(), hasMoney) { // as with a refused parcel
 			return advice{Label: "returned"}
 		}
 		return advice{Label: "refunded"}
@@ -135,9 +138,6 @@ func (s orderSummary) adviseShipping() advice {
 
 	paid := s.GetOrder().GetVerdictRevision()
 	switch {
-	case !s.HasTotal() && s.hasRefundedDuplicate():
-		a.Heading = "Ship the revision of the payment that you kept."
-		a.Text = "The order was paid twice, and the duplicate is refunded."
 	case s.GetOrder().GetWrittenOffMinor() > 0:
 		a.Label = writtenOff
 		a.Heading = money.Text(s.GetOrder().GetWrittenOffMinor(), s.GetOrder().GetCurrency()) + " were written off."
@@ -147,7 +147,7 @@ func (s orderSummary) adviseShipping() advice {
 		a.Text = "The order was edited afterwards, and the edit is not paid."
 	case slices.ContainsFunc(s.GetRefunds(), isAppliedReturn): // a return or goodwill usually follows the delivery
 		a.Routine = true
-	case s.HasTotal():
+	default:
 		a.Heading = "Ready to ship."
 		if paid < s.GetLastRevision() { // the shop knows a later cart too
 			a.Heading = fmt.Sprintf("Ship revision %d.", paid)

@@ -31,7 +31,7 @@ func (v *visit) reason() *schema.Reason {
 	r := &schema.Reason{Tenant: v.Tenant, Text: v.arg("reason"), Author: cmp.Or(v.person.Holder(), "console")}
 
 	id := ledger.Truncate(v.arg("id"), maxBudgetBytes)
-	onWholeOrder := slices.Contains([]string{refundOrderPath, returnPath, payoutPath, undoRefundPath, undoCollectionPath}, v.Path())
+	onWholeOrder := slices.Contains([]string{releaseOrderPath, returnPath, payoutPath, undoRefundPath, undoCollectionPath}, v.Path())
 	if v.arg("benefit") != "" || onWholeOrder {
 		r.Order = id
 	} else {
