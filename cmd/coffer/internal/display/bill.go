@@ -6,21 +6,24 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// bill prints what is due and the verdict. Without a total, it prints only a verdict that nothing else shows.
+// bill prints what is due and the verdict, if there is a total.
 func bill(c *cli.Context, o *cofferv1.Order) {
-	hasTotal := o != nil && o.TotalMinor != nil
-	if !hasTotal && !o.GetRefund().GetReversal() && o.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID {
+	if o == nil || o.TotalMinor == nil {
 		return
 	}
 
-	c.Printf("\n")
-	if hasTotal {
-		due := "unknown"
-		if o.DueMinor != nil {
-			due = terminal.Money(o.GetDueMinor(), o.GetCurrency())
-		}
-		c.Printf("total %s, due %s\n", terminal.Money(o.GetTotalMinor(), o.GetCurrency()), due)
+	total := terminal.Money(o.GetTotalMinor(), o.GetCurrency())
+	if o.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_UNSPECIFIED {
+		c.Printf("\ntotal %s; reservations have no verdict\n", total)
+		return
 	}
+
+	due := "unknown"
+	if o.DueMinor != nil {
+		due = terminal.Money(o.GetDueMinor(), o.GetCurrency())
+	}
+	c.Printf("\ntotal %s, due %s\n", total, due)
+
 	if o.GetOwedMinor() > 0 {
 		c.Printf("owed to the customer: %s\n", terminal.Money(o.GetOwedMinor(), o.GetCurrency()))
 	}
@@ -44,7 +47,7 @@ func bill(c *cli.Context, o *cofferv1.Order) {
 	c.Printf("\n")
 }
 
-// paymentTable prints the payments of an order with a total.
+// paymentTable prints the payments of an order.
 func paymentTable(c *cli.Context, payments []*cofferv1.OrderPayment) {
 	t := c.Table([]string{"payment", "revision", "amount", "stands", "currency"}, "revision", "amount", "stands")
 	for _, p := range payments {

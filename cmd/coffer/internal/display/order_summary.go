@@ -1,7 +1,6 @@
 package display
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
@@ -70,18 +69,8 @@ func benefitTable(c *cli.Context, benefits []*cofferv1.BenefitState) {
 	t.Print()
 }
 
-// orderRefund prints the result of RefundOrder, and warns of the lines that match nothing.
+// orderRefund prints the result of RefundOrder.
 func orderRefund(c *cli.Context, o *cofferv1.Order) error {
-	for _, id := range o.GetRefund().GetUnmatchedLineIds() {
-		hint := ""
-		if slices.ContainsFunc(o.GetBenefits(), func(b *cofferv1.BenefitState) bool { return b.GetBenefitKey() == id }) {
-			hint = "; for the benefit of that name, use coffer order refund --benefit " + id + "=AMOUNT with a new refund ID"
-		}
-		c.Notef("warning: no quote of the order has a line %q, so it returned nothing%s\n", id, hint)
-	}
-	if others := o.GetRefund().GetOtherPaymentIds(); len(others) > 0 {
-		c.Notef("warning: the whole order is refunded, so also refund %s\n", strings.Join(others, ", "))
-	}
 	return c.Show(o, func() {
 		if o.GetReplayed() {
 			c.Printf("already done; this is the refund's current state\n\n")

@@ -21,7 +21,7 @@ type Order struct {
 	Price   orderPrice   `cmd:"" group:"Checkout:" help:"Show what a cart costs, and hold nothing."`
 	Cart    orderCart    `cmd:"" group:"Checkout:" help:"Hold a cart's discounts for a payment, and show what is due."`
 	Commit  orderCommit  `cmd:"" group:"Checkout:" help:"Report the payment, and spend what the order holds."`
-	Release orderRelease `cmd:"" group:"Checkout:" help:"Release all holds of an order, or one."`
+	Release orderRelease `cmd:"" group:"Checkout:" help:"Release all holds of an order, or one reservation."`
 	Return  orderReturn  `cmd:"" group:"Checkout:" help:"Report that goods have come back."`
 	Payout  orderPayout  `cmd:"" group:"Checkout:" help:"Report that your payment provider has refunded money."`
 
@@ -34,13 +34,13 @@ type Order struct {
 
 	ReversePayment orderReversePayment `cmd:"" group:"Chargebacks and your own pricing:" help:"Report that a payment has gone back, though no goods did."`
 	Hold           orderHold           `cmd:"" group:"Chargebacks and your own pricing:" help:"Hold benefits that you have priced yourself, or edit a paid order."`
-	Refund         orderRefund         `cmd:"" group:"Chargebacks and your own pricing:" aliases:"reverse" help:"Refund single benefits, or an order without priced lines."`
+	Refund         orderRefund         `cmd:"" group:"Chargebacks and your own pricing:" aliases:"reverse" help:"Refund amounts to benefits of an order, or a reservation."`
 
-	Reserve   orderReserve   `cmd:"" group:"One benefit at a time:" help:"Hold money for one benefit of one order."`
-	Extend    orderExtend    `cmd:"" group:"One benefit at a time:" help:"Extend a hold's expiry."`
-	Reclaim   orderReclaim   `cmd:"" group:"One benefit at a time:" help:"Spend a hold that was released or expired."`
-	Reinstate orderReinstate `cmd:"" group:"One benefit at a time:" help:"Undo a refund that was itself cancelled."`
-	Resolve   orderResolve   `cmd:"" group:"One benefit at a time:" help:"Determine the outcome of a command whose response was lost."`
+	Reserve   orderReserve   `cmd:"" group:"Reservations:" help:"Hold money for an order that you keep yourself."`
+	Extend    orderExtend    `cmd:"" group:"Reservations:" help:"Extend a reservation's hold."`
+	Reclaim   orderReclaim   `cmd:"" group:"Reservations:" help:"Spend a reservation that was released or expired."`
+	Reinstate orderReinstate `cmd:"" group:"Reservations:" help:"Undo a reservation's refund that was itself cancelled."`
+	Resolve   orderResolve   `cmd:"" group:"Reservations:" help:"Determine the outcome of a command whose response was lost."`
 }
 
 // benefitArgs identifies one attempt of an order's benefit.
@@ -92,7 +92,10 @@ type orderReserve struct {
 }
 
 func (orderReserve) Help() string {
-	return `Repeating the command has no effect and returns the original response. A reserve that was
+	return `A reservation has no verdict, payments, facts or reconciliation. For those, use "coffer order
+cart". Do not reserve under the ID of such an order.
+
+Repeating the command has no effect and returns the original response. A reserve that was
 rejected for insufficient funds stays rejected; fund the budget, then retry with --attempt
 2.
 
@@ -183,7 +186,7 @@ type orderCommit struct {
 	Increase            bool              `help:"Add the amount to a benefit that is already committed, without counting another use. Requires --payment." xor:"mode"`
 	Payment             string            `help:"Payment ID that distinguishes a reservation's commits. Each ID commits once." placeholder:"ID"`
 	Paid                bool              `help:"For the whole order: the customer has already paid, so spend what can be spent and open a case for the rest." xor:"quotes"`
-	PaymentAmount       string            `help:"For the whole order: the amount of the payment. Required if the order has a total." placeholder:"12.34"`
+	PaymentAmount       string            `help:"For the whole order: the amount of the payment. Required, except for reservations." placeholder:"12.34"`
 	Currency            string            `help:"Currency of that amount (default: that of the order's total)." placeholder:"BRL"`
 	Channel             string            `help:"For the whole order: the channel whose statements must list the payment. Requires --payment." placeholder:"NAME"`
 	CollectBy           string            `help:"For the whole order: ship now, and collect the rest by this day (in UTC) or time, or within a period such as 14d. Requires --revision." placeholder:"DATE"`
@@ -196,10 +199,11 @@ type orderCommit struct {
 func (orderCommit) Help() string {
 	return `Without a benefit, one revision of the order is spent, entirely or not at all. An older
 --revision is rejected, unless --paid reports that the customer has paid for it. An order
-with a total requires --revision, --payment-amount and, unless that is 0, --payment.
+requires --revision, --payment-amount and, unless that is 0, --payment. If the ID has
+reservations instead, each of them is spent.
 
-With a benefit and no amount, its whole hold is spent. With an amount and without --partial,
-the rest returns to the budget.
+A benefit after the ID names one reservation. Without an amount, its whole hold is spent.
+With an amount and without --partial, the rest returns to the budget.
 
 Repeating the command has no effect, so give each commit its own --payment. Without it, a
 second commit is a duplicate if the amount is the same, and is rejected otherwise.
@@ -217,10 +221,10 @@ Examples:
   coffer order commit o-1001 --revision 1 --payment-amount 0
   coffer order commit o-1001 --paid --payment p-1 --payment-amount 37.50 --revision 2
   coffer order commit o-1001 --revision 2 --collect-by 14d
-  coffer order commit o-1001 coupon:SPRING
+  coffer order commit o-1002 coupon:SPRING
   coffer order commit o-1002 coupon:SPRING --amount 10.00 --quote quote.json
-  coffer order commit o-1001 coupon:SPRING --amount 4.00 --partial --payment p-1
-  coffer order commit o-1001 coupon:SPRING --amount 2.00 --increase --payment p-2`
+  coffer order commit o-1002 coupon:SPRING --amount 4.00 --partial --payment p-1
+  coffer order commit o-1002 coupon:SPRING --amount 2.00 --increase --payment p-2`
 }
 
 // Check requires an amount with --partial and --increase, and an ID with --increase.
@@ -325,12 +329,12 @@ type orderRelease struct {
 
 func (orderRelease) Help() string {
 	return `Without a benefit, every hold of the order is released, and a hold up to --revision that
-arrives later is rejected. If the release of one benefit arrives before its reserve, the
-later reserve is rejected.
+arrives later is rejected. A benefit after the ID names one reservation. If its release
+arrives before its reserve, the later reserve is rejected.
 
 Examples:
   coffer order release o-1001
-  coffer order release o-1001 coupon:SPRING`
+  coffer order release o-1002 coupon:SPRING`
 }
 
 func (o *orderRelease) Run(c *cli.Context) error {
@@ -358,9 +362,9 @@ type orderReclaim struct {
 }
 
 func (orderReclaim) Help() string {
-	return `Use this for an order that was paid after its hold was released or expired. It takes the
-money from the budget again, if enough is available. The default is the full amount. Earlier
-commits are unaffected.
+	return `Use this for a reservation that was paid after its hold was released or expired. It takes
+the money from the budget again, if enough is available. The default is the full amount.
+Earlier commits are unaffected.
 
 Repeating the command has no effect and returns the original response, so give each reclaim
 its own --operation.

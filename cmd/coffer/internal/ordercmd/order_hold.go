@@ -28,7 +28,7 @@ type orderHold struct {
 	Item                []string      `help:"A line of goods, with the price of all its units; repeatable." placeholder:"LINE=PRICE[/UNITS]" sep:"none"`
 	Shipping            []string      `help:"A line for shipping; repeatable." placeholder:"LINE=PRICE" sep:"none"`
 	GiftCardLine        []string      `help:"A line that is a gift card; repeatable." placeholder:"LINE" sep:"none"`
-	Total               string        `help:"Price of the order before its benefits (default: the sum of its lines). With it, the result says what is due." placeholder:"100.00"`
+	Total               string        `help:"Price of the order before its benefits (default: the sum of its lines). Required without --item or --shipping." placeholder:"100.00"`
 	Currency            string        `help:"Currency of the total and of the codes (default: that of the benefits)." placeholder:"BRL"`
 	Net                 bool          `help:"Confirm that the amounts exclude what was refunded."`
 	UpToTotal           string        `help:"The most that the up-to benefits take together, in the order given." placeholder:"70.00"`
@@ -54,13 +54,14 @@ A benefit is its key, followed by options that are separated by commas:
   amount=12.34 or minor=1234   the amount, in major or minor units
   up-to=12.34                  as much of the amount as is available
   zero-cost                    no money, but one use in limits
-  currency=BRL                 default: that of the total; for points, or without a total,
-                               that of the budget or wallet
+  currency=BRL                 default: that of the total; for points, that of the budget
+                               or wallet
   lines=shoes+socks            the only lines that it pays for
   quote=FILE                   its funders, or your own division over the lines
 
-With --item, Coffer divides the benefits over the lines, so that a return can say who gets what.
-A quote then needs no lines. Its amounts are in minor units, and add up to the benefit:
+Coffer divides the benefits over the lines, so that a return can say who gets what. --total
+alone makes the one line "order". A quote needs lines only for your own division, which
+requires --item. Its amounts are in minor units, and add up to the benefit:
 
   {"quote_id": "q-7", "rounding": "ROUNDING_HALF_UP",
    "lines": [{"line_id": "A", "quantity": 3, "amount_minor": 1000},
@@ -70,9 +71,9 @@ A quote then needs no lines. Its amounts are in minor units, and add up to the b
 Examples:
   coffer order hold o-1001 --revision 1 --item shoes=100.00 --item socks=60.00/3 \
     --shipping post=5.00 --benefit coupon:SPRING,budget=SPRING,amount=12.50
-  coffer order hold o-1001 --revision 2 --attribute customer=c-17 \
+  coffer order hold o-1001 --revision 2 --item shoes=100.00 --attribute customer=c-17 \
     --benefit coupon:SPRING,budget=SPRING,amount=8.00 --benefit credit,wallet=c-17,up-to=70.00
-  coffer order hold o-1002 --revision 1 --up-to-total 70.00 \
+  coffer order hold o-1002 --revision 1 --total 90.00 --up-to-total 70.00 \
     --benefit card,wallet=gift-1,up-to=70.00 --benefit credit,wallet=c-17,up-to=70.00`
 }
 
@@ -277,12 +278,12 @@ func (b *benefitFlag) message() (m *cofferv1.CartBenefit, err error) {
 	return m, nil
 }
 
-// orderOrBenefitArgs identifies a whole order, or one attempt of one of its benefits.
+// orderOrBenefitArgs identifies a whole order, or one attempt of a reservation.
 type orderOrBenefitArgs struct {
 	Order    string `arg:"" help:"Order ID."`
-	Benefit  string `arg:"" optional:"" help:"Benefit key, such as coupon:SPRING (default: the whole order)."`
+	Benefit  string `arg:"" optional:"" help:"Benefit key of a reservation, such as coupon:SPRING (default: the whole order)."`
 	Attempt  uint32 `help:"Attempt number of the benefit, 1 to 16." default:"1" range:"1 to 16"`
-	Revision uint64 `help:"Revision that the whole order is expected to have (default: its current one). The commit of an order with a total requires it." placeholder:"N" range:"1 or more"`
+	Revision uint64 `help:"Revision that the whole order is expected to have (default: its current one). The commit of an order requires it." placeholder:"N" range:"1 or more"`
 }
 
 func (a orderOrBenefitArgs) benefit() benefitArgs {

@@ -48,9 +48,14 @@ func printPaidOrders(c *cli.Context, orders []*cofferv1.PaidOrder) {
 			return terminal.Major(minor, o.GetCurrency())
 		}
 
+		verdict := ""
+		if o.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_UNSPECIFIED { // reservations have none
+			verdict = terminal.Enum(o.GetVerdict(), "ORDER_VERDICT_")
+		}
+
 		t.Row(o.GetOrderId(), terminal.Timestamp(o.GetPayTime()), o.GetCustomer(),
 			amount(o.GetTotalMinor()), amount(o.GetDiscountsMinor()), amount(o.GetWalletsMinor()), amount(o.GetOwedMinor()),
-			o.GetCurrency(), terminal.Enum(o.GetVerdict(), "ORDER_VERDICT_"))
+			o.GetCurrency(), verdict)
 	}
 	t.Print()
 }

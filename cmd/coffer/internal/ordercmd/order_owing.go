@@ -13,7 +13,7 @@ type orderOwing struct {
 }
 
 func (orderOwing) Help() string {
-	return `An order with priced lines owes money from a return until its payout. The oldest debt comes first.
+	return `An order owes money from a return until its payout. The oldest debt comes first.
 
 Example:
   coffer order owing`

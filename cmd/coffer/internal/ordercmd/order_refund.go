@@ -15,19 +15,18 @@ import (
 
 type orderRefund struct {
 	Order               string   `arg:"" help:"Order ID."`
-	Benefit             string   `arg:"" optional:"" help:"Benefit key, to refund that benefit alone (default: the whole order)."`
+	Benefit             string   `arg:"" optional:"" help:"Benefit key of a reservation, to refund that alone (default: the whole order)."`
 	Refund              string   `help:"Refund ID. Each ID refunds once." required:"" placeholder:"ID"`
 	Item                []string `help:"Order line that comes back, and how many units (default: 1); repeatable." placeholder:"LINE[=UNITS]" sep:"none"`
 	Amounts             []string `help:"Amount that one benefit returns, such as gift=5.00; repeatable." name:"benefit" placeholder:"KEY=AMOUNT" sep:"none"`
 	All                 bool     `help:"Refund all that is committed and not yet refunded." xor:"amount"`
-	Fee                 string   `help:"What the shop keeps of the price of priced lines." placeholder:"2.00"`
-	Goodwill            string   `help:"Amount to give back without goods, on an order with priced lines." placeholder:"5.00"`
+	Fee                 string   `help:"What the shop keeps of the lines' price." placeholder:"2.00"`
+	Goodwill            string   `help:"Amount to give back without goods." placeholder:"5.00"`
 	GoodwillLine        string   `help:"Line that the goodwill is for (default: all lines, in proportion)." placeholder:"LINE"`
 	GiftCardFlags       `embed:""`
-	KeepWallets         bool   `help:"With --all, leave gift cards and store credit spent, as after a chargeback."`
 	Undo                bool   `help:"Take the refund back, because it failed or a dispute was won."`
 	Payment             string `help:"Payment that the provider has refunded. The refund then waits if it does not fit yet." placeholder:"ID"`
-	PaymentAmount       string `help:"What that payment gives back. Alone, it is a payout or, without priced lines, goodwill." placeholder:"12.34"`
+	PaymentAmount       string `help:"What that payment gives back. Alone, it is a payout." placeholder:"12.34"`
 	Currency            string `help:"Currency of that amount (default: that of the payment)." placeholder:"BRL"`
 	cli.AmountFlags     `embed:""`
 	Attempt             uint32 `help:"Attempt number of the benefit, 1 to 16." default:"1" range:"1 to 16"`
@@ -42,16 +41,15 @@ type orderRefund struct {
 }
 
 func (orderRefund) Help() string {
-	return `For an order with priced lines, "coffer order return" and "coffer order payout" are simpler.
-This command does the work of both: --all with --payment says that all the money is back too.
+	return `For goods that come back, "coffer order return" and "coffer order payout" are simpler. This
+command does the work of both in one call, and --benefit returns an amount to one campaign or
+gift card. --all excludes --payment, so report the payout separately. A rejected refund moves
+nothing.
 
-Without priced lines, each benefit returns what its quote allots to the units of --item, unless
---benefit KEY=0 leaves it out. --benefit alone refunds an amount. --all also returns zero-cost
-uses and ends an unpaid edit. A rejected refund moves nothing.
-
-With a benefit after the order ID, only that benefit is refunded: by --amount, --item or
---all. A concurrent refund may then cause --all to be rejected or to leave a remainder, but
-never to refund too much.
+If the ID has reservations, --all refunds each of them, and --undo takes that back. A benefit
+after the ID names one reservation, which is refunded by --amount, --item or --all. A
+concurrent refund may then cause --all to be rejected or to leave a remainder, but never to
+refund too much.
 
 Examples:
   coffer order refund o-1001 --refund r-1 --item socks=2 --payment p-1 --payment-amount 16.00
@@ -71,7 +69,7 @@ func (o *orderRefund) Check(given map[string]bool) error {
 		return o.checkWholeOrder(given)
 	}
 	ofWholeOrder := []string{
-		"benefit", "keep-wallets", "undo", "payment", "payment-amount", "currency", "fee", "goodwill", "goodwill-line", "reason",
+		"benefit", "undo", "payment", "payment-amount", "currency", "fee", "goodwill", "goodwill-line", "reason",
 		"gift-card", "gift-card-not-issued", "gift-card-override",
 	}
 	for _, flag := range ofWholeOrder {

@@ -31,8 +31,6 @@ func (o *orderRefund) checkWholeOrder(given map[string]bool) error {
 		return errors.New("--goodwill-line is empty")
 	case given["goodwill-line"] && !given["goodwill"]:
 		return cli.UnusedFlagError("goodwill-line", "with --goodwill")
-	case o.KeepWallets && !o.All:
-		return cli.UnusedFlagError("keep-wallets", "with --all")
 	case partial && o.All:
 		return errors.New("--all can't be used together with --item or --benefit")
 	case !partial && !o.All && !o.Undo && !onlyMoney:
@@ -72,7 +70,7 @@ func (o *orderRefund) refundOrder(ctx context.Context, c *cli.Context, s *cli.Se
 		OrderId: o.Order, RefundId: o.Refund, Lines: lines, AmountsMinor: amounts, Everything: o.All,
 		FeeMinor: fee, GoodwillMinor: goodwill, GoodwillLineId: o.GoodwillLine, Reason: o.Reason,
 		GiftCardWallets: o.GiftCard, GiftCardNotIssued: o.GiftCardNotIssued, GiftCardOverride: o.GiftCardOverride,
-		KeepWallets: o.KeepWallets, Undo: o.Undo, PaymentId: o.Payment, PaymentAmountMinor: paymentAmount, CorrelationId: o.Correlation,
+		Undo: o.Undo, PaymentId: o.Payment, PaymentAmountMinor: paymentAmount, CorrelationId: o.Correlation,
 	})
 }
 
