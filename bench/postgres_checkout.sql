@@ -98,8 +98,11 @@ BEGIN
 END $$;
 
 -- Refunds the whole order, which returns the customer's use of the code.
-CREATE FUNCTION refund_order(o text, r text, discount bigint, credit bigint) RETURNS text LANGUAGE plpgsql AS $$
-DECLARE outcome text := coffer_bench.refund(o || '/credit', r, credit);
+CREATE FUNCTION refund_order(o text, r text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  discount bigint := (SELECT amount FROM coffer_bench.hold WHERE key = o || '/code');
+  credit bigint := (SELECT amount FROM coffer_bench.hold WHERE key = o || '/credit');
+  outcome text := coffer_bench.refund(o || '/credit', r, credit);
 BEGIN
   IF outcome <> 'done' THEN RETURN outcome; END IF;
   DELETE FROM coffer_bench.code_use WHERE (code, customer) = (SELECT code, customer FROM coffer_bench.cart WHERE key = o);

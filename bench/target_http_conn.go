@@ -73,6 +73,8 @@ func (c *httpConn) doCheckout(cmd *ledger.Command) (Reply, error) {
 		return c.postMessage(cofferv1connect.ReservationServiceCommitOrderProcedure, m.CommitOrder, parseOrder)
 	case *cofferv1.Command_ReleaseOrder:
 		return c.postMessage(cofferv1connect.ReservationServiceReleaseOrderProcedure, m.ReleaseOrder, parseOrder)
+	case *cofferv1.Command_ReversePayment:
+		return c.postMessage(cofferv1connect.ReservationServiceReversePaymentProcedure, m.ReversePayment, parseOrder)
 	case *cofferv1.Command_Reverse:
 		return c.postMessage(cofferv1connect.ReservationServiceReverseProcedure, m.Reverse, parseOutcome)
 	}

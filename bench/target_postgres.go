@@ -30,6 +30,8 @@ type postgres struct {
 	engine   string
 	stop     func() error
 	dir      string // of the private server, or empty
+	// pricesCarts is set for the workload storefront, whose carts have their own table.
+	pricesCarts bool
 
 	mu           sync.RWMutex
 	budgets      map[ledger.BudgetID]pgBudget
@@ -185,9 +187,6 @@ func (p *postgres) budget(id ledger.BudgetID) pgBudget {
 func (p *postgres) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	if cmds[0].Op.OnOrder() {
 		return []Reply{p.doOrder(ctx, &cmds[0])}
-	}
-	if len(cmds) == 2 && cmds[1].Op == ledger.OpReverse && cmds[1].Key.Benefit == creditBenefit {
-		return p.refundOrder(ctx, &cmds[0], &cmds[1])
 	}
 	if len(cmds) == 2 && cmds[0].Op == ledger.OpReserve && cmds[1].Op == ledger.OpCommit && cmds[0].Key == cmds[1].Key {
 		r := p.doOne(ctx, &cmds[0], pgBuy)

@@ -23,6 +23,8 @@ const (
 const pgExpiryBatch = 1000
 
 func (p *postgres) launch(ctx context.Context, promotions promotions) error {
+	p.pricesCarts = true
+
 	const code = "INSERT INTO coffer_bench.code (name, budget, buckets, percent) VALUES ($1, $2, $3, 10)"
 	b := p.budget(promotions.campaign)
 	if _, err := p.pool.Exec(ctx, code, promotions.code, b.number, int(b.route.Epoch.Buckets)); err != nil {

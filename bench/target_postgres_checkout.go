@@ -18,7 +18,7 @@ const (
 	pgCheckCode   = "SELECT coffer_bench.check_code($1, $2, $3, $4)"
 	pgHoldOrder   = "SELECT coffer_bench.hold_order($1, $2, $3, $4, $5, $6, $7, $8, $9, $10::bigint * interval '1 ms')"
 	pgSettleOrder = "SELECT coffer_bench.settle_order($1, $2, $3::text::\"char\", $4)"
-	pgRefundOrder = "SELECT coffer_bench.refund_order($1, $2, $3, $4)"
+	pgRefundOrder = "SELECT coffer_bench.refund_order($1, $2)"
 )
 
 func (p *postgres) createOncePerCustomer(ctx context.Context, budget ledger.BudgetID, text string) error {
@@ -37,24 +37,20 @@ func (p *postgres) doOrder(ctx context.Context, c *ledger.Command) Reply {
 	order, revision := c.Key.Order, c.Order.Revision
 	switch c.Op {
 	case ledger.OpCommitOrder:
-		if paid := c.Order.Amount; paid != nil { // only a priced cart has an amount to pay
-			return p.call(ctx, c, pgPayCart, order, revision, c.ID, *paid)
+		if p.pricesCarts {
+			return p.call(ctx, c, pgPayCart, order, revision, c.ID, *c.Order.Amount)
 		}
 		return p.call(ctx, c, pgSettleOrder, order, revision, "C", c.ID)
 	case ledger.OpReleaseOrder:
 		return p.call(ctx, c, pgSettleOrder, order, revision, "L", "")
+	case ledger.OpRefundOrder:
+		return p.call(ctx, c, pgRefundOrder, order, c.ID)
 	}
 	discount, credit := &c.Order.Benefits[0], &c.Order.Benefits[1]
 	customer, wallet := c.Attributes[0].Value, p.budget(credit.Budget).number
 	request := sha256.Sum256(fmt.Appendln(nil, discount.Code, customer, discount.Amount, wallet, credit.Amount))
 	return p.call(ctx, c, pgHoldOrder, order, revision, request[:], discount.Code, customer, pgRoute(c),
 		discount.Amount, wallet, credit.Amount, c.TTL.Milliseconds())
-}
-
-// refundOrder refunds both benefits of a checkout in one transaction.
-func (p *postgres) refundOrder(ctx context.Context, discount, credit *ledger.Command) []Reply {
-	r := p.call(ctx, discount, pgRefundOrder, discount.Key.Order, discount.ID, discount.Amount, credit.Amount)
-	return []Reply{r, r}
 }
 
 // call runs one function in its own transaction.

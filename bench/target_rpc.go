@@ -175,6 +175,8 @@ func (r *remote) doOne(ctx context.Context, c *ledger.Command) Reply {
 		return orderReply(r.client.CommitOrder(ctx, m.CommitOrder))
 	case *cofferv1.Command_ReleaseOrder:
 		return orderReply(r.client.ReleaseOrder(ctx, m.ReleaseOrder))
+	case *cofferv1.Command_ReversePayment:
+		return orderReply(r.client.ReversePayment(ctx, m.ReversePayment))
 	case *cofferv1.Command_Commit:
 		o, err = r.client.Commit(ctx, m.Commit)
 	case *cofferv1.Command_Release:

@@ -153,7 +153,7 @@ func (o *checkoutOrder) check() step {
 	return step{op: checkStep, commands: []ledger.Command{{Key: o.key, Code: o.code, Attributes: o.attributes}}}
 }
 
-// hold returns the step that holds the next revision.
+// hold returns the step that holds the next revision, which has one more scarf and leaves cartDue to pay.
 func (o *checkoutOrder) hold(op string, discount, credit int64) step {
 	previous := o.benefits
 
@@ -162,13 +162,20 @@ func (o *checkoutOrder) hold(op string, discount, credit int64) step {
 		{ledger.CartBenefit{Key: benefit, Code: o.code, CodeType: ledger.CodeTypeCoupon, Amount: discount, Currency: currency}, o.budget},
 		{ledger.CartBenefit{Key: creditBenefit, Budget: o.wallet, Wallet: true, Amount: credit, Currency: currency}, o.wallet},
 	}
+	goods := cartDue + discount + credit
+	lines := []ledger.PricedLine{
+		{ID: "jacket", Quantity: 1, Price: goods - goods/4},
+		{ID: "scarf", Quantity: int64(o.revision), Price: goods / 4},
+	}
 	if o.shipping != nil {
+		lines = append(lines, ledger.PricedLine{ID: shippingBenefit, Quantity: 1, Price: shippingCost, Shipping: true})
 		free := ledger.CartBenefit{Key: shippingBenefit, Budget: *o.shipping, Amount: shippingCost, Currency: currency}
 		o.benefits = append(o.benefits, orderBenefit{free, free.Budget})
 	}
 
 	c := o.command(ledger.OpHoldOrder)
 	c.TTL, c.Attributes = o.ttl, o.attributes
+	setLines(c.Order, lines...)
 	c.Order.Benefits = make([]ledger.CartBenefit, len(o.benefits))
 	effects := make([]effect, len(o.benefits))
 	for i := range o.benefits {
@@ -183,9 +190,11 @@ func (o *checkoutOrder) hold(op string, discount, credit int64) step {
 	return step{op: op, commands: []ledger.Command{c}, effects: effects}
 }
 
+func (o *checkoutOrder) payment() string { return "pay-" + o.key.Order }
+
 func (o *checkoutOrder) commit() step {
 	c := o.command(ledger.OpCommitOrder)
-	c.ID, c.Order.Paid = "pay-"+o.key.Order, true
+	c.ID, c.Order.Paid, c.Order.Amount = o.payment(), true, new(int64(cartDue))
 
 	s := step{op: "commit", settles: true, commands: []ledger.Command{c}}
 	for i := range o.benefits {
@@ -204,14 +213,14 @@ func (o *checkoutOrder) release() step {
 	return s
 }
 
-// refund returns a step that refunds all benefits in one call.
+// refund returns a step that reverses the payment, and so returns all benefits in one call.
 func (o *checkoutOrder) refund() step {
-	s := step{op: "refund", settles: true}
+	reversal := &ledger.RefundRequest{Everything: true, Reversal: true, Payment: o.payment()}
+	c := ledger.Command{Op: ledger.OpRefundOrder, Key: o.key, ID: "refund", Order: &ledger.OrderCommand{Refund: reversal}}
+
+	s := step{op: "refund", settles: true, commands: []ledger.Command{c}}
 	for i := range o.benefits {
 		b := &o.benefits[i]
-		c := ledger.Command{Op: ledger.OpReverse, Key: o.key, ID: "refund", Amount: b.Amount}
-		c.Key.Benefit = b.Key
-		s.commands = append(s.commands, c)
 		s.effects = append(s.effects, effect{budget: b.payer, spent: -b.Amount})
 	}
 	return s

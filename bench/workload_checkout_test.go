@@ -46,7 +46,7 @@ func TestCheckoutNoticesLostCalls(t *testing.T) {
 		drop func(*ledger.Command) bool
 	}{
 		{"balances match", func(c *ledger.Command) bool { return c.Op == ledger.OpReleaseOrder }},
-		{"balances match", func(c *ledger.Command) bool { return c.Op == ledger.OpReverse }},
+		{"balances match", func(c *ledger.Command) bool { return c.Op == ledger.OpRefundOrder }},
 		{"once per customer", func(c *ledger.Command) bool { return strings.HasSuffix(c.Key.Order, "first") }},
 	} {
 		b.target = forgetful{exec, tc.drop}

@@ -79,7 +79,6 @@ func (w holdCart) task(i uint64) task {
 	hold := o.hold("hold", discount, 9*discount)
 	commit := o.commit()
 	payment := commit.commands[0].Order
-	payment.Amount = new(int64)
 
 	hold.cart = &cartCall{payment: payment, request: &cofferv1.HoldCartRequest{
 		OrderId: o.key.Order, Currency: currency, Customer: o.wallet.String(), UseWallet: true, Codes: []string{o.code},

@@ -29,7 +29,7 @@ func (w pricedByShop) task(i uint64) task {
 	t[0].cart = nil
 
 	cart := hold.Order
-	cart.Currency, cart.Total = currency, new(int64)
+	cart.Lines, cart.Total = nil, new(int64)
 	cart.Benefits[1].UpTo = true
 	for _, l := range request.GetLines() {
 		cart.Lines = append(cart.Lines, ledger.PricedLine{ID: l.GetLineId(), Quantity: 1, Price: l.GetPriceMinor()})

@@ -38,7 +38,7 @@ func taskOfUUID(id string) (i uint64, ok bool) {
 	return i, err == nil
 }
 
-// shopping is a checkout with a total, quotes and UUIDs. Every second cart is left to expire.
+// shopping is a checkout with quotes and UUIDs. Every second cart is left to expire.
 type shopping struct{ *checkout }
 
 func newShopping(cfg Config, round int) (workload, error) {
@@ -55,21 +55,19 @@ func (w shopping) task(i uint64) task {
 		o.ttl = w.cfg.Pause + unpaidTTL
 	}
 
-	const due = 10_000
-	t := task{o.check(), o.quotedHold("hold", amount(r), due), o.quotedHold("revise", amount(r), due)}
+	t := task{o.check(), o.quotedHold("hold", amount(r)), o.quotedHold("revise", amount(r))}
 	if abandoned {
 		return t
 	}
 
 	commit := o.commit()
 	commit.commands[0].ID = w.names.uuid("payment", i)
-	commit.commands[0].Order.Amount = new(int64(due))
 
 	return append(t, commit)
 }
 
-// quotedHold is like hold, with a total that leaves due to pay. Each benefit pays share, divided over two lines.
-func (o *checkoutOrder) quotedHold(op string, share, due int64) step {
+// quotedHold is like hold. Each benefit pays share, which its quote divides over the two lines.
+func (o *checkoutOrder) quotedHold(op string, share int64) step {
 	s := o.hold(op, share, share)
 	quote := &ledger.Quote{Lines: []ledger.QuoteLine{
 		{ID: "jacket", Quantity: 1, Amount: share - share/4},
@@ -77,7 +75,6 @@ func (o *checkoutOrder) quotedHold(op string, share, due int64) step {
 	}}
 
 	cart := s.commands[0].Order
-	cart.Total, cart.Currency = new(due+2*share), currency
 	for i := range cart.Benefits {
 		cart.Benefits[i].Quote = quote
 	}

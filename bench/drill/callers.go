@@ -98,6 +98,7 @@ func (r *round) abandonHolds(ctx context.Context) {
 	for i := 1; ctx.Err() == nil; i++ {
 		order, err := c.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
 			OrderId: fmt.Sprint("abandoned-", i), Revision: 1, Currency: currency, Ttl: durationpb.New(holdTTL),
+			Lines:    []*cofferv1.PricedLine{{LineId: "socks", PriceMinor: new(int64(100))}},
 			Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Budget: saleBudget, AmountMinor: 1}},
 		})
 		if err == nil {

@@ -20,7 +20,8 @@ func ExampleClient_HoldOrder() {
 	defer cancel()
 
 	order, err := c.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
-		OrderId: "o-1001", Revision: 3, TotalMinor: new(int64(10000)), Currency: "BRL", Ttl: durationpb.New(15 * time.Minute),
+		OrderId: "o-1001", Revision: 3, Currency: "BRL", Ttl: durationpb.New(15 * time.Minute),
+		Lines: []*cofferv1.PricedLine{{LineId: "shoes", PriceMinor: new(int64(10000))}},
 		Benefits: []*cofferv1.CartBenefit{
 			{BenefitKey: "coupon:SPRING", Budget: "SPRING", AmountMinor: 800},
 			{BenefitKey: "credit", Wallet: "c-17", AmountMinor: 7000, UpTo: true},

@@ -11,7 +11,7 @@ import (
 
 // HoldOrder replaces an order's holds with the given benefits, atomically: if any is rejected, the order is
 // unchanged. [Error.Detail] then lists the rejected benefits. Give each change of the cart a higher
-// revision. The revision is required, and so is the CodeType of a benefit with a code.
+// revision. The revision is required, as are lines or a total, and the CodeType of a benefit with a code.
 func (c *Client) HoldOrder(ctx context.Context, req *cofferv1.HoldOrderRequest) (*cofferv1.Order, error) {
 	// A cart without benefits would succeed in any region, and leave a second order behind.
 	if home, elsewhere := c.toRegion(ctx, req.GetAttributes()[ledger.HomeAttribute]); elsewhere {

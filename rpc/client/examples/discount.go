@@ -20,10 +20,10 @@ type Order struct {
 	ID string
 	// DiscountMinor is in cents.
 	DiscountMinor int64
-	// TotalMinor is the price before the discount. Without it, the Payment must know its own amount.
-	TotalMinor *int64
-	// DueMinor is the amount that Payment.Take must charge. The workflow sets it, if the order has a total.
-	DueMinor *int64
+	// TotalMinor is the price before the discount.
+	TotalMinor int64
+	// DueMinor is the amount that Payment.Take must charge. The workflow sets it.
+	DueMinor int64
 }
 
 // Discount performs an order's ledger operations. All methods are idempotent: repeating one for the same order
@@ -44,7 +44,7 @@ func (d *Discount) Hold(ctx context.Context, o Order) error {
 
 func (d *Discount) hold(ctx context.Context, o Order) (*cofferv1.Order, error) {
 	return d.Coffer.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
-		OrderId: o.ID, Revision: revision, TotalMinor: o.TotalMinor, Currency: d.Currency, Ttl: durationpb.New(24 * time.Hour),
+		OrderId: o.ID, Revision: revision, TotalMinor: &o.TotalMinor, Currency: d.Currency, Ttl: durationpb.New(24 * time.Hour),
 		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "discount", Budget: d.Budget, AmountMinor: o.DiscountMinor}},
 	})
 }
@@ -59,18 +59,14 @@ func (d *Discount) charge(ctx context.Context, o Order, p Payment) error {
 		return fmt.Errorf("%w: the discount is no longer held", ErrRefused)
 	}
 
-	o.DueMinor = cart.DueMinor
+	o.DueMinor = cart.GetDueMinor()
 	return p.Take(ctx, o)
 }
 
 // Spend commits the discount. It does not set Paid, because the workflow undoes the payment if this is rejected.
 func (d *Discount) Spend(ctx context.Context, o Order) error {
-	commit := &cofferv1.CommitOrderRequest{OrderId: o.ID, Revision: revision, PaymentId: o.ID}
-	if o.TotalMinor != nil {
-		commit.AmountMinor = new(*o.TotalMinor - o.DiscountMinor) // what Take has charged
-	}
-
-	_, err := d.Coffer.CommitOrder(ctx, commit)
+	charged := o.TotalMinor - o.DiscountMinor
+	_, err := d.Coffer.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: o.ID, Revision: revision, PaymentId: o.ID, AmountMinor: &charged})
 	return err
 }
 
@@ -81,7 +77,11 @@ func (d *Discount) GiveBack(ctx context.Context, o Order) error {
 	if client.ReasonOf(err) != ledger.IllegalState { // which means that the order is paid
 		return err
 	}
-	_, err = d.Coffer.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: o.ID, RefundId: o.ID, Everything: true})
+
+	// The workflow undoes the payment too, so the order owes nothing afterwards.
+	_, err = d.Coffer.ReversePayment(ctx, &cofferv1.ReversePaymentRequest{
+		OrderId: o.ID, ReversalId: o.ID, PaymentId: o.ID, Wallets: cofferv1.ReversalWallets_REVERSAL_WALLETS_RETURN,
+	})
 	return err
 }
 

@@ -41,8 +41,8 @@ func (p *fakePayment) Take(_ context.Context, o Order) error {
 	if n := len(o.ID); o.ID[n-1]%3 == 0 {
 		return fmt.Errorf("the card of order %s is %w", o.ID, ErrRefused)
 	}
-	if *o.DueMinor != total-discount {
-		return fmt.Errorf("a charge of %d is %w", *o.DueMinor, ErrRefused)
+	if o.DueMinor != total-discount {
+		return fmt.Errorf("a charge of %d is %w", o.DueMinor, ErrRefused)
 	}
 	p.set(o, true)
 	return nil
@@ -119,7 +119,7 @@ func checkConsistent(t *testing.T, c *client.Client, p *fakePayment, failed int)
 
 func each(do func(Order) error) (failed int) {
 	for i := range orders {
-		if do(Order{ID: fmt.Sprintf("o-%c", 'A'+i), TotalMinor: new(total), DiscountMinor: discount}) != nil {
+		if do(Order{ID: fmt.Sprintf("o-%c", 'A'+i), TotalMinor: total, DiscountMinor: discount}) != nil {
 			failed++
 		}
 	}
@@ -168,7 +168,7 @@ func TestGiveBack(t *testing.T) {
 	d.Coffer = c
 	steps := []func(context.Context, Order) error{d.Hold, d.Spend}
 	for done := range len(steps) + 1 {
-		o := Order{ID: fmt.Sprint("o-", done), DiscountMinor: discount}
+		o := Order{ID: fmt.Sprint("o-", done), TotalMinor: total, DiscountMinor: discount}
 		for _, step := range append(steps[:done:done], d.GiveBack, d.GiveBack) {
 			if err := step(t.Context(), o); err != nil {
 				t.Fatalf("after %d steps: %v", done, err)
@@ -189,7 +189,7 @@ func TestGiveBack(t *testing.T) {
 // Rejections are not retried; lost responses are.
 func TestRefused(t *testing.T) {
 	d, _ := coffer(t)
-	err := d.Hold(t.Context(), Order{ID: strings.Repeat("x", 200), DiscountMinor: 1})
+	err := d.Hold(t.Context(), Order{ID: strings.Repeat("x", 200), TotalMinor: total, DiscountMinor: 1})
 	if !Refused(err) {
 		t.Errorf("%v is not final", err)
 	}
