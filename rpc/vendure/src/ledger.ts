@@ -60,7 +60,7 @@ export class Ledger {
     } else if (recorded.purchase) {
       await this.free(order);
     } else if (recorded.revision > 0n) {
-      await this.revise(order, recorded, []);
+      await this.revise(order, recorded, [], totalOf(order, []));
     }
   }
 
@@ -78,22 +78,19 @@ export class Ledger {
 
   /** Holds the benefits again, in case they have expired or changed, and commits them. Coffer rejects a short payment. */
   private async spend(order: Order, recorded: Recorded, wanted: Benefit[]): Promise<void> {
-    const paidWithTotal = recorded.payments.length > 0;
     const usesExcess = recorded.overpaidMinor > 0n && totalOf(order, wanted) === acceptedFor(order, wanted); // as after a gift card is taken off
-    const buysMore = unspent(recorded, wanted).length > 0 || (paidWithTotal && addedPayment(order, recorded) > 0n) || usesExcess;
+    const buysMore = unspent(recorded, wanted).length > 0 || (recorded.purchase && addedPayment(order, recorded) > 0n) || usesExcess;
     if (!buysMore) {
       return this.hold(order, wanted);
     }
 
-    const paidWithoutTotal = recorded.paid && !paidWithTotal;
-    await this.buy(order, recorded, wanted, paidWithoutTotal ? undefined : totalToCommit(order, recorded, wanted));
+    await this.buy(order, recorded, wanted, totalToCommit(order, recorded, wanted));
   }
 
   /** Holds the next revision, and commits it with all that the bank has paid. */
-  private async buy(order: Order, recorded: Recorded, wanted: Benefit[], totalMinor?: bigint): Promise<void> {
+  private async buy(order: Order, recorded: Recorded, wanted: Benefit[], totalMinor: bigint): Promise<void> {
     const { order: held } = await this.revise(order, recorded, wanted, totalMinor);
-
-    const commits = held?.totalMinor === undefined ? [{}] : commitsOf(order, recorded);
+    const commits = commitsOf(order, recorded);
 
     // If 50 are due, Coffer would reject the first of two payments of 30 and 20 as too low. So all but the last are
     // reported as paid, provided that together they are enough.
@@ -105,16 +102,11 @@ export class Ledger {
   }
 
   /** Holds the next revision. */
-  private async revise(order: Order, recorded: Recorded, wanted: Benefit[], totalMinor?: bigint) {
+  private async revise(order: Order, recorded: Recorded, wanted: Benefit[], totalMinor: bigint) {
     const { reservations } = this.coffer;
     const revision = recorded.revision + 1n;
     const cart = { orderId: order.code, revision, currency: order.currencyCode, attributes: this.attributes(order), ttl: this.ttl, net: true };
     const benefits = unspent(recorded, wanted);
-
-    const paidWithoutLines = recorded.paid && !recorded.purchase;
-    if (totalMinor === undefined || paidWithoutLines) {
-      return reservations.holdOrder({ ...cart, benefits, totalMinor });
-    }
 
     const { lines, quotes } = pricedCartOf(order, wanted, totalMinor);
     const quoted = benefits.map((b) => ({ ...b, quote: quotes.get(b.benefitKey) }));
@@ -233,10 +225,10 @@ function hasFinalLines(order: Order, state: OrderState): boolean {
   return Boolean(order.orderPlacedAt) && !editing.includes(state);
 }
 
-/** An edit needs a total only for its priced lines, and that total cannot be less than what is paid. */
-function totalToHold(order: Order, { paid, purchase, payments, benefits }: Recorded, wanted: Benefit[]): bigint | undefined {
+/** The total of an edit cannot be less than what is paid. */
+function totalToHold(order: Order, { purchase, payments, benefits }: Recorded, wanted: Benefit[]): bigint {
   if (!purchase) {
-    return paid ? undefined : totalOf(order, wanted);
+    return totalOf(order, wanted);
   }
 
   const benefitsMinor = sum(wanted.map((b) => b.amountMinor)) + sum(benefits.map((b) => surplus(b, wanted)));

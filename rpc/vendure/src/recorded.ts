@@ -9,12 +9,11 @@ export interface Recorded {
   benefits: BenefitState[];
   revision: bigint;
   refundIds: string[];
-  paid: boolean;
-  /** Empty until the order is paid, and if it was paid without a total. */
+  /** Empty until the order is paid. */
   payments: OrderPayment[];
   /** The payouts and reversals that the plugin has reported. */
   payouts: OrderRefund[];
-  /** Absent until the order is paid, and if it was paid without priced lines. */
+  /** Absent until the order is paid. Reservations have none. */
   purchase?: Purchase;
   overpaidMinor: bigint;
 }
@@ -37,7 +36,6 @@ export async function read(coffer: Coffer, { code }: Pick<Order, "code">): Promi
       benefits: order?.benefits ?? [],
       revision: lastRevision,
       refundIds: refunds.map(({ refundId }) => refundId),
-      paid,
       payments: payments.filter(({ paymentId }) => paymentId),
       payouts: refunds.filter(({ refundId }) => refundId.startsWith("bank-")),
       purchase: paid && priced ? purchase : undefined,
@@ -45,7 +43,7 @@ export async function read(coffer: Coffer, { code }: Pick<Order, "code">): Promi
     };
   } catch (error) {
     if (error instanceof CofferError && error.reason === "RESERVATION_NOT_FOUND") {
-      return { benefits: [], revision: 0n, refundIds: [], paid: false, payments: [], payouts: [], overpaidMinor: 0n };
+      return { benefits: [], revision: 0n, refundIds: [], payments: [], payouts: [], overpaidMinor: 0n };
     }
     throw error;
   }

@@ -67,7 +67,7 @@ export class Refunds {
   async lowerBankShare(order: Order, recorded: Recorded, priceMinor: bigint): Promise<Recorded> {
     const { purchase, overpaidMinor } = recorded;
     const charges = chargesOf(order, recorded);
-    if (charges.every((charge) => charge.committedMinor === charge.returnedMinor)) {
+    if (!purchase || charges.every((charge) => charge.committedMinor === charge.returnedMinor)) {
       return recorded;
     }
 
@@ -76,7 +76,7 @@ export class Refunds {
     const returned = sum(charges.flatMap((charge) => charge.unreported));
 
     // Goodwill that the bank has paid already goes with its payouts, and so needs no approval.
-    const goodwillMinor = purchase ? max(0n, purchase.moneyMinor - priceMinor) : 0n;
+    const goodwillMinor = max(0n, purchase.moneyMinor - priceMinor);
     const isPaidOut = goodwillMinor <= returned - overpaidMinor;
     if (goodwillMinor > 0n && !isPaidOut) {
       await reservations.refundOrder({ orderId, refundId: nextId(recorded, "goodwill"), goodwillMinor }).catch(markPending);
@@ -94,7 +94,7 @@ export class Refunds {
           await reservations.reversePayment({ orderId, paymentId, reversalId: `bank-${before}`, amountMinor: excess, wallets: ReversalWallets.KEEP });
         }
 
-        // The rest is a payout. Without priced lines, the same call also lowers the total.
+        // The rest is a payout.
         const payout = amount - excess;
         const goodwill = min(payout, goodwillLeft);
         if (payout > 0n) {
