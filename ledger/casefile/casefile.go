@@ -59,7 +59,7 @@ const (
 	HeldTwice                            // one benefit of an order is held or spent twice
 	OrphanHold                           // a benefit is held for an order that has ended
 	RefundNotReversed                    // the customer was refunded, but the benefit is still spent
-	ReversedNotRefunded                  // the benefit was reversed, but the customer was not refunded
+	ReversedNotRefunded                  // only in stored cases: the benefit was reversed, but the customer was not refunded
 	SagaStuck                            // a saga step is stuck
 	LateCommit                           // a commit arrived after the hold expired and needs review
 	PaymentDiffers                       // an order file has other amounts than the order
@@ -108,6 +108,14 @@ const RefundUnusable Kind = 120
 
 // SoldCardUnpaid is the kind of case in which a customer has bought a gift card, and has got its price back.
 const SoldCardUnpaid Kind = 121
+
+// ForeignReservation is the kind of case in which a reservation has money held or spent under the ID of an order. It
+// requires format 11.
+const ForeignReservation Kind = 122
+
+// UpgradeReview is the kind of case in which the migration to format 11 has found a problem of a stored order that no verdict
+// shows any more. Its subject is the order, and only a person closes it.
+const UpgradeReview Kind = 123
 
 // OfFact reports whether the subject of such a case is a fact.
 func (k Kind) OfFact() bool { return k == FactException || k >= PaidTwice && k <= CollectionOverdue }
@@ -180,6 +188,9 @@ var kinds = map[Kind]struct {
 	CollectionOverdue: {"COLLECTION_OVERDUE", Warning, "coffer fact resolve"},
 	SoldCardUnpaid:    {"SOLD_CARD_UNPAID", Warning, ""},
 	TermsDiffer:       {"TERMS_DIFFER", Warning, ""},
+
+	ForeignReservation: {"FOREIGN_RESERVATION", Warning, ""},
+	UpgradeReview:      {"UPGRADE_REVIEW", Warning, ""},
 }
 
 // Kinds lists all kinds, most severe first.
@@ -269,8 +280,7 @@ type Case struct {
 	// Amount is the money at stake, in minor units.
 	Amount   int64
 	Currency string
-	// Refund is the ID of the one refund that a ReversedNotRefunded case is about, or "" if it is about all refunds of its
-	// benefit.
+	// Refund is the ID of the one refund that a stored ReversedNotRefunded case is about, if any.
 	Refund string
 	// Evidence describes the problem.
 	Evidence string

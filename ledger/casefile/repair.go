@@ -12,81 +12,35 @@ import (
 // maxRepairID is the maximum length of a repair's command ID before repairID appends a suffix such as "#2".
 const maxRepairID = ledger.MaxIDBytes - 8
 
-// Repair returns the command that fixes a case, and a description of that command, given the reservations of the case's
-// order. A repair is an ordinary ledger command: it only appends entries and is subject to the usual permissions and
-// approvals. Repair returns false if no command applies or nothing is left to fix.
+// Repair returns the command that takes what a late commit of a reservation or the work of a charge still owes, and a
+// description of that command. A repair is an ordinary ledger command: it only appends entries and is subject to the usual
+// permissions and approvals. Repair returns false for other cases, and if nothing is left to fix. Package difference has
+// the repairs of orders.
 func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, text string, ok bool) {
 	key, a := c.repairable(reservations)
 	if a == nil {
 		return cmd, "", false
 	}
-	spent, currency := a.Leg.Committed-a.Leg.Reversed, a.Leg.Currency
-	cmd = ledger.Command{Key: key, Attempt: a.Number, ID: c.repairID(a), Correlation: ledger.Truncate(c.ID(), ledger.MaxIDBytes)}
-	build := func(op ledger.Op, amount int64, verb string) (ledger.Command, string, bool) {
-		cmd.Op, cmd.Amount = op, amount
-		return cmd, fmt.Sprintf("%s %s for %s of order %s", verb, money.Text(amount, currency), key.Benefit, key.Order), amount > 0
-	}
-	switch c.Kind {
-	case HeldTwice, OrphanHold:
-		if a.Leg.Held > 0 {
-			cmd, text, ok = build(ledger.OpRelease, a.Leg.Held, "release the hold of")
-			cmd.Amount = 0 // a release takes no amount
-			return cmd, text, ok
-		}
-		return build(ledger.OpReverse, spent, "refund")
-	case CommittedNotPaid, RefundNotReversed:
-		if a.Leg.Held > 0 && a.Leg.Committed > 0 { // an unpaid edit would block the refund, so release it first
-			cmd, text, ok = build(ledger.OpRelease, a.Leg.Held, "before the refund, release the unpaid edit of")
-			cmd.Amount = 0
-			return cmd, text, ok
-		}
-		return build(ledger.OpReverse, min(c.Amount, spent), "refund")
-	case PaidNotCommitted:
-		if a.Leg.Held > 0 {
-			cmd.Partial = c.Amount < a.Leg.Held
-			return build(ledger.OpCommit, min(c.Amount, a.Leg.Held), "spend")
-		}
-		return build(ledger.OpReclaim, min(c.Amount, a.Returned()), "reclaim")
-	case LateCommit:
-		cmd, text, ok = build(ledger.OpReclaim, min(c.Amount, a.Returned()), "reclaim")
-		return cmd, text, ok || a.ZeroCost() && a.Reclaimable()
-	case ReversedNotRefunded:
-		if r := c.refundToUndo(a); r != nil {
-			cmd, text, ok = build(ledger.OpReinstate, r.Outcome.Amount, "undo the refund of")
-			cmd.ID, cmd.Amount = r.ID, 0 // a reinstatement takes the refund's ID and no amount
-			return cmd, text, ok
-		}
-	case UnpaidWork:
-		cmd.Op, cmd.ID = ledger.OpReclaimCharge, ""
-		wouldReplay := slices.ContainsFunc(a.Receipts, func(r ledger.Receipt) bool { return r.Op == cmd.Op })
-		return cmd, fmt.Sprintf("charge %s for job %s", money.Text(c.Amount, currency), key.Order), !wouldReplay
-	}
-	return cmd, "", false
-}
 
-// RepairMissing is like [Case.Repair] for the case of a payment that has bought more than the ledger has spent. amount is
-// what attempt a of the benefit lacks. The case may need several repairs, one after the other.
-func (c *Case) RepairMissing(key ledger.OrderKey, a *ledger.Attempt, amount int64) (cmd ledger.Command, text string, ok bool) {
-	cmd = ledger.Command{Key: key, Attempt: a.Number, ID: c.repairID(a), Correlation: ledger.Truncate(c.ID(), ledger.MaxIDBytes)}
-	verb := "spend"
-	switch {
-	case a.State == ledger.StateReserved:
-		cmd.Op, cmd.Amount = ledger.OpCommit, min(amount, a.Leg.Held)
-		cmd.Partial = cmd.Amount > 0 && cmd.Amount < a.Leg.Held
-	case a.Reclaimable() && amount > 0, a.Reclaimable() && a.ZeroCost():
-		cmd.Op, cmd.Amount, verb = ledger.OpReclaim, min(amount, a.Returned()), "reclaim"
-	case a.State.HoldsMoney():
-		cmd.Op, cmd.Amount, cmd.Increase = ledger.OpCommit, amount, true
+	cmd = ledger.Command{Key: key, Attempt: a.Number, Correlation: ledger.Truncate(c.ID(), ledger.MaxIDBytes)}
+	switch c.Kind {
+	case LateCommit:
+		cmd.Op, cmd.ID, cmd.Amount = ledger.OpReclaim, c.repairID(a), min(c.Amount, a.Returned())
+		text = fmt.Sprintf("reclaim %s for %s of order %s", money.Text(cmd.Amount, a.Leg.Currency), key.Benefit, key.Order)
+		return cmd, text, cmd.Amount > 0 || a.ZeroCost() && a.Reclaimable()
+	case UnpaidWork:
+		cmd.Op = ledger.OpReclaimCharge
+		wouldReplay := slices.ContainsFunc(a.Receipts, func(r ledger.Receipt) bool { return r.Op == cmd.Op })
+		return cmd, fmt.Sprintf("charge %s for job %s", money.Text(c.Amount, a.Leg.Currency), key.Order), !wouldReplay
 	default:
 		return cmd, "", false
 	}
-	return cmd, fmt.Sprintf("%s %s for %s of order %s", verb, money.Text(cmd.Amount, a.Leg.Currency), key.Benefit, key.Order), c.State == Open
 }
 
 // DescribeResolution returns the resolution text for an order's case whose discrepancy is gone. The text names the last
 // command accepted on the benefit since the case opened, if any.
 func (c *Case) DescribeResolution(reservations []ledger.Reservation) string {
-	if _, a := c.attempt(reservations); a != nil {
+	if _, a := c.Attempt(reservations); a != nil {
 		for i := range slices.Backward(a.Receipts) {
 			if r := &a.Receipts[i]; !r.Void && r.Rejection == "" && !r.Outcome.At.Before(c.Opened) {
 				return "settled by a " + r.Op.String()
@@ -96,9 +50,9 @@ func (c *Case) DescribeResolution(reservations []ledger.Reservation) string {
 	return "the discrepancy no longer exists"
 }
 
-// repairable is like attempt, but returns nil if the case is closed or its benefit is archived.
+// repairable is like Attempt, but returns nil if the case is closed or its benefit is archived.
 func (c *Case) repairable(reservations []ledger.Reservation) (ledger.OrderKey, *ledger.Attempt) {
-	key, a := c.attempt(reservations)
+	key, a := c.Attempt(reservations)
 	archived := slices.ContainsFunc(reservations, func(r ledger.Reservation) bool { return r.Key == key && r.Archive != 0 })
 	if c.State != Open || archived {
 		return key, nil
@@ -106,8 +60,8 @@ func (c *Case) repairable(reservations []ledger.Reservation) (ledger.OrderKey, *
 	return key, a
 }
 
-// attempt returns the attempt that the case concerns, or nil.
-func (c *Case) attempt(reservations []ledger.Reservation) (ledger.OrderKey, *ledger.Attempt) {
+// Attempt returns the attempt that the case concerns, or nil.
+func (c *Case) Attempt(reservations []ledger.Reservation) (ledger.OrderKey, *ledger.Attempt) {
 	for i := range reservations {
 		r := &reservations[i]
 		for j := range r.Attempts {
@@ -150,7 +104,7 @@ func IsRepair(c *ledger.Command) bool {
 	}
 
 	switch c.Op {
-	case ledger.OpReinstate:
+	case ledger.OpReinstate: // a stored request for approval may still have this repair, which is then refused
 		return namesOwnCase(c, ReversedNotRefunded)
 	case ledger.OpReclaimCharge:
 		return namesOwnCase(c, UnpaidWork)
@@ -164,26 +118,4 @@ func IsRepair(c *ledger.Command) bool {
 func namesOwnCase(c *ledger.Command, kind Kind) bool {
 	own := Case{Kind: kind, Subject: SubjectOf(c.Key, c.Attempt)}
 	return c.Correlation == ledger.Truncate(own.ID(), ledger.MaxIDBytes)
-}
-
-// refundToUndo returns the standing refund that c names. If it names none, that is the latest of its amount, or else the
-// latest of less. The attempt's other refunds may be the customer's, and must stay. The result may be nil.
-func (c *Case) refundToUndo(a *ledger.Attempt) (smaller *ledger.Receipt) {
-	refunds := a.StandingRefunds()
-	if c.Refund != "" {
-		if i := slices.IndexFunc(refunds, func(r *ledger.Receipt) bool { return r.ID == c.Refund }); i >= 0 {
-			return refunds[i]
-		}
-		return nil
-	}
-
-	for _, r := range slices.Backward(refunds) {
-		switch {
-		case r.Outcome.Amount == c.Amount:
-			return r
-		case r.Outcome.Amount < c.Amount && smaller == nil:
-			smaller = r
-		}
-	}
-	return smaller
 }

@@ -8,58 +8,37 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// The ledger accepts each repair once, and afterwards nothing is left to repair.
+// The ledger accepts the repair of a late commit once. No other case of a reservation has a repair.
 func TestRepairs(t *testing.T) {
-	const hold, commit, release, expire, refund = ledger.OpReserve, ledger.OpCommit, ledger.OpRelease, ledger.OpExpire, ledger.OpReverse
-	for _, tc := range []struct {
-		kind   Kind
-		amount int64
-		steps  []ledger.Op
-		want   string
-		left   ledger.Leg
-	}{
-		{HeldTwice, 30, []ledger.Op{hold}, "release the hold of 0.30 BRL for a of order o", ledger.Leg{}},
-		{HeldTwice, 30, []ledger.Op{hold, commit}, "refund 0.30 BRL for a of order o", ledger.Leg{Committed: 30, Reversed: 30}},
-		{OrphanHold, 30, []ledger.Op{hold}, "release the hold of 0.30 BRL for a of order o", ledger.Leg{}},
-		{CommittedNotPaid, 10, []ledger.Op{hold, commit}, "refund 0.10 BRL for a of order o", ledger.Leg{Committed: 30, Reversed: 10}},
-		{RefundNotReversed, 30, []ledger.Op{hold, commit}, "refund 0.30 BRL for a of order o", ledger.Leg{Committed: 30, Reversed: 30}},
-		{PaidNotCommitted, 30, []ledger.Op{hold}, "spend 0.30 BRL for a of order o", ledger.Leg{Committed: 30}},
-		{PaidNotCommitted, 10, []ledger.Op{hold}, "spend 0.10 BRL for a of order o", ledger.Leg{Held: 20, Committed: 10}},
-		{PaidNotCommitted, 30, []ledger.Op{hold, release}, "reclaim 0.30 BRL for a of order o", ledger.Leg{Committed: 30}},
-		{LateCommit, 30, []ledger.Op{hold, expire}, "reclaim 0.30 BRL for a of order o", ledger.Leg{Committed: 30}},
-		{ReversedNotRefunded, 5, []ledger.Op{hold, commit, refund}, "undo the refund of 0.05 BRL for a of order o", ledger.Leg{Committed: 30}},
-	} {
-		o := order{t: t, row: ledger.Reservation{Key: ledger.OrderKey{Tenant: "t", Order: "o", Benefit: "a"}}}
-		for i, op := range tc.steps {
-			c := ledger.Command{Op: op, ID: strings.Repeat("x", i)}
-			switch op {
-			case hold:
-				c.Amount, c.Currency, c.TTL, c.ID, c.Budget = 30, "BRL", time.Minute, "", budget
-			case refund:
-				c.Amount = 5
-			}
-			o.do(c)
-		}
-		c := Case{Tenant: "t", Kind: tc.kind, Subject: "o/a", Order: "o", Amount: tc.amount, State: Open}
-		cmd, text, ok := c.Repair([]ledger.Reservation{o.row})
-		if !ok || text != tc.want || cmd.Correlation != c.ID() || tc.kind != ReversedNotRefunded && cmd.ID != "case:"+c.ID() {
-			t.Errorf("%s of %v: %+v, %q", tc.kind, tc.steps, cmd, text)
-			continue
-		}
-		o.do(cmd)
-		leg := o.row.Attempts[0].Leg
-		if got := (ledger.Leg{Held: leg.Held, Committed: leg.Committed, Reversed: leg.Reversed}); got != tc.left {
-			t.Errorf("%s of %v leaves %+v, want %+v", tc.kind, tc.steps, got, tc.left)
-		}
-		if c.Amount == 30 {
-			if again, text, ok := c.Repair([]ledger.Reservation{o.row}); ok {
-				t.Errorf("%s of %v: there is more to mend: %+v, %s", tc.kind, tc.steps, again, text)
-			}
-		} else if again, _, ok := c.Repair([]ledger.Reservation{o.row}); ok && again.ID != "case:"+c.ID()+"#2" {
-			t.Errorf("%s of %v: the next repair has the id %s", tc.kind, tc.steps, again.ID)
+	o := order{t: t, row: ledger.Reservation{Key: ledger.OrderKey{Tenant: "t", Order: "o", Benefit: "a"}}}
+	o.do(ledger.Command{Op: ledger.OpReserve, Amount: 30, Currency: "BRL", TTL: time.Minute, Budget: budget})
+	o.do(ledger.Command{Op: ledger.OpExpire, ID: "x"})
+
+	c := Case{Tenant: "t", Subject: "o/a", Order: "o", Amount: 30, State: Open}
+	for _, c.Kind = range []Kind{HeldTwice, OrphanHold, CommittedNotPaid, RefundNotReversed, PaidNotCommitted, ReversedNotRefunded} {
+		if _, text, ok := c.Repair([]ledger.Reservation{o.row}); ok {
+			t.Errorf("%s has the repair %q", c.Kind, text)
 		}
 	}
-	long := Case{Kind: HeldTwice, Subject: strings.Repeat("é", 100)}
+
+	c.Kind = LateCommit
+	cmd, text, ok := c.Repair([]ledger.Reservation{o.row})
+	if !ok || text != "reclaim 0.30 BRL for a of order o" || cmd.Correlation != c.ID() || cmd.ID != "case:"+c.ID() {
+		t.Fatalf("the repair is %+v, %q", cmd, text)
+	}
+
+	o.do(cmd)
+	if leg := o.row.Attempts[0].Leg; leg.Held != 0 || leg.Committed != 30 {
+		t.Errorf("the repair leaves %+v", leg)
+	}
+	if again, text, ok := c.Repair([]ledger.Reservation{o.row}); ok {
+		t.Errorf("there is more to mend: %+v, %s", again, text)
+	}
+	if id := c.repairID(&o.row.Attempts[0]); id != "case:"+c.ID()+"#2" {
+		t.Errorf("the next repair has the ID %s", id)
+	}
+
+	long := Case{Kind: LateCommit, Subject: strings.Repeat("é", 100)}
 	if id := long.repairID(&ledger.Attempt{}); ledger.CheckID("id", id+"#12") != nil {
 		t.Errorf("%q is no id", id)
 	}

@@ -11,28 +11,27 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// HasAccount reports whether the order is compared and repaired as a whole. That takes a total.
-func (o *Order) HasAccount() bool { return o.History.Funding().HasAccount() }
-
-// Version returns the fingerprint of an order that has an account. A repair is refused once it has changed.
+// Version returns the fingerprint of an order, or 0 if it has no history. A repair is refused once it has changed.
 func (o *Order) Version() uint64 {
+	if !o.History.IsOrder() {
+		return 0
+	}
 	return wholeOf(o).standing.Version()
 }
 
 // whole is an order with its account.
 type whole struct {
 	*Order
-	history  *revision.History
 	standing revision.Standing
+	// benefits omits foreign reservations.
 	benefits revision.Benefits
 	account  account.Account
 }
 
 func wholeOf(o *Order) *whole {
-	benefits := revision.BenefitsOf(o.Reservations)
-	h := o.History.Folded(benefits)
-	standing := h.Standing(benefits)
-	return &whole{Order: o, history: h, standing: standing, benefits: benefits, account: standing.Account}
+	rows := revision.BenefitsOf(o.Reservations)
+	standing := o.History.Standing(rows)
+	return &whole{Order: o, standing: standing, benefits: rows.WithoutForeign(), account: standing.Account}
 }
 
 // finding is one difference of a whole order. Its zero value is none.
@@ -42,47 +41,10 @@ type finding struct {
 	repair *proposal
 }
 
-// ofAccount implements Of for an order with an account.
-func ofAccount(o *Order) (cases []casefile.Case) {
-	add := func(found []casefile.Case) {
-		for _, c := range found {
-			if !hasCase(cases, &c) {
-				cases = append(cases, c)
-			}
-		}
-	}
-
-	add(o.StatementCases())
-	if o.File != nil {
-		add(wholeOf(o).compareFile().cases)
-	}
-
-	// A file that names two equal benefits shows that they are no duplicates, so it has the last word on those.
-	overruled := func(c casefile.Case) bool { return o.File != nil && c.Kind == casefile.HeldTwice }
-	add(slices.DeleteFunc(ofMessages(o), overruled))
-	add(duplicatesInFile(o))
-	return cases
-}
-
-// ofMessages compares the benefits with the order's facts and registered payments.
-func ofMessages(o *Order) []casefile.Case {
-	withoutFile := *o
-	withoutFile.File = nil
-	return ofBenefits(&withoutFile)
-}
-
-// duplicatesInFile returns the HELD_TWICE cases of an order that is compared with a file.
-func duplicatesInFile(o *Order) []casefile.Case {
-	if o.File == nil {
-		return nil
-	}
-	return slices.DeleteFunc(ofBenefits(o), func(c casefile.Case) bool { return c.Kind != casefile.HeldTwice })
-}
-
-// StatementCases is like [OfStatements], but knows the order's holds. A bank debit is in the statements for days before it
+// StatementCases is like ofStatements, but knows the order's holds. A bank debit is in the statements for days before it
 // succeeds, so the missing commit is only a warning while the holds wait for it.
 func (o *Order) StatementCases() []casefile.Case {
-	cases := OfStatements(o.Tenant, o.ID, o.History)
+	cases := ofStatements(o.Tenant, o.ID, o.History)
 	for i := range cases {
 		if c := &cases[i]; c.Kind == casefile.PaidNotCommitted && wholeOf(o).standing.AwaitsPayment() {
 			c.Kind = casefile.PaidWhileHeld
@@ -92,9 +54,9 @@ func (o *Order) StatementCases() []casefile.Case {
 	return cases
 }
 
-// OfStatements returns the cases of the payments that only an order has, or only its statements. Any other difference
+// ofStatements returns the cases of the payments that only an order has, or only its statements. Any other difference
 // between the two shows in the order's verdict.
-func OfStatements(tenant, order string, h *revision.History) (cases []casefile.Case) {
+func ofStatements(tenant, order string, h *revision.History) (cases []casefile.Case) {
 	funding := h.Funding()
 	currency := funding.Accounted().Price.Currency
 	add := func(kind casefile.Kind, payment string, amount int64, format string) {
@@ -131,20 +93,35 @@ type stake struct {
 	amount  int64
 }
 
+// heldAndSpent returns the money that a reservation ties up, which may be none.
+func heldAndSpent(res *ledger.Reservation) stake {
+	a := revision.Active(res)
+	if a == nil {
+		return stake{}
+	}
+	return stake{res.Key, a, a.Leg.Held + revision.NetSpent(a)}
+}
+
+// caseOf returns a case about one stake.
+func (o *Order) caseOf(kind casefile.Kind, s stake, evidence string) casefile.Case {
+	return casefile.Case{
+		Tenant: o.Tenant, Kind: kind, Subject: casefile.SubjectOf(s.key, s.attempt.Number), Order: o.ID,
+		Budget: s.attempt.Leg.Bucket.Budget, Amount: s.amount, Currency: s.attempt.Leg.Currency, Evidence: evidence,
+	}
+}
+
 // casesOf returns the cases of one difference. Each campaign that has a stake gets one, because a case freezes only its
 // own budget. Without campaigns the wallets do, and without any benefit the order does, with the given amount.
 func (w *whole) casesOf(kind casefile.Kind, stakes []stake, amount int64, evidence string) (cases []casefile.Case) {
-	c := casefile.Case{
-		Tenant: w.Tenant, Kind: kind, Subject: w.ID, Order: w.ID, Amount: amount, Currency: w.account.Price.Currency, Evidence: evidence,
-	}
 	if len(stakes) == 0 {
-		return []casefile.Case{c}
+		return []casefile.Case{{
+			Tenant: w.Tenant, Kind: kind, Subject: w.ID, Order: w.ID, Amount: amount, Currency: w.account.Price.Currency, Evidence: evidence,
+		}}
 	}
 
 	hasCampaign := slices.ContainsFunc(stakes, func(s stake) bool { return !w.isWallet(s.attempt) })
 	for _, s := range stakes {
-		c.Subject, c.Budget = casefile.SubjectOf(s.key, s.attempt.Number), s.attempt.Leg.Bucket.Budget
-		c.Amount, c.Currency = s.amount, s.attempt.Leg.Currency
+		c := w.caseOf(kind, s, evidence)
 
 		// Before store format 7, a wallet could get a case beside a campaign.
 		if !hasCampaign || !w.isWallet(s.attempt) || hasCase(w.Open, &c) {
@@ -186,10 +163,10 @@ func (w *whole) unspent(r *revision.Revision) (stakes []stake) {
 	return stakes
 }
 
-// offers returns the revisions with a total that a payment can still buy, latest first.
+// offers returns the revisions with lines that a payment can still buy, latest first.
 func (w *whole) offers() (found []*revision.Revision) {
 	for _, r := range slices.Backward(w.standing.Offers()) {
-		if r.Price != nil {
+		if r.Basket != nil {
 			found = append(found, r)
 		}
 	}
@@ -206,3 +183,5 @@ func (w *whole) isWallet(a *ledger.Attempt) bool {
 }
 
 func (w *whole) money(amount int64) string { return money.Text(amount, w.account.Price.Currency) }
+
+func quote(s string) string { return fmt.Sprintf("%.60q", s) }

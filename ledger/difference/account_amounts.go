@@ -12,7 +12,9 @@ import (
 // moneyAgrees reports whether the file has the order's money, net of refunds.
 func (w *whole) moneyAgrees() bool {
 	l := w.File
-	refundInFlight := slices.ContainsFunc(w.Payments, func(p payment.Payment) bool { return refundPending(&p) })
+	refundInFlight := slices.ContainsFunc(w.Payments, func(p payment.Payment) bool {
+		return p.Status() == payment.Refunding || p.Status() == payment.RefundUnknown
+	})
 
 	switch {
 	case !l.Money, w.account.Settled.Unknown > 0:
@@ -76,8 +78,8 @@ func (w *whole) discountAgrees() bool {
 	versions := [][]stake{w.beforeRefunds(), w.afterRefunds(), w.spent(), w.statedBy(w.standing.Accounted())}
 
 	// The file need not know that the payment of an edit was disputed.
-	last, _ := w.history.Payments.LastPurchase()
-	if r := w.history.Revisions.Find(last); r != nil {
+	last, _ := w.History.Payments.LastPurchase()
+	if r := w.History.Revisions.Find(last); r != nil {
 		versions = append(versions, w.statedBy(r))
 	}
 	return slices.ContainsFunc(versions, w.lists)

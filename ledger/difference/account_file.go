@@ -13,13 +13,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
-// Agrees reports whether a line of an order file shows no difference. The order must have an account.
-func (o *Order) Agrees(l *Line) bool {
-	withLine := *o
-	withLine.File = l
-	return len(wholeOf(&withLine).compareFile().cases) == 0 && len(duplicatesInFile(&withLine)) == 0
-}
-
 // compareFile compares the order with its line in an order file.
 //
 //	the file says      the order is   case                 repair
@@ -61,7 +54,7 @@ func (w *whole) saysRefunded() bool {
 func (w *whole) lacksReturn() bool {
 	l := w.File
 	paidOutInPart := (l.PayoutPending || l.FullyRefunded) && l.Refunded > 0 && l.Refunded < l.Paid
-	return paidOutInPart && w.history.HasLines() && !w.account.Returns.AllGoodsBack && !w.hasNothingLeft()
+	return paidOutInPart && w.standing.HasTotal() && !w.account.Returns.AllGoodsBack && !w.hasNothingLeft()
 }
 
 // returnsDiffer has no repair. 36 of 90 are paid out, and a refund of everything would record the other 54 as paid too.
@@ -82,7 +75,7 @@ func (w *whole) saysNothingPaidOut() bool {
 
 // hasRefundWithoutPayment reports whether a refund waits for a commit, which is then the call that was missed.
 func (w *whole) hasRefundWithoutPayment() bool {
-	return slices.ContainsFunc(w.history.Refunds, func(r revision.Refund) bool { return r.Waits() && w.standing.Awaits(&r.Request) })
+	return slices.ContainsFunc(w.History.Refunds, func(r revision.Refund) bool { return r.Waits() && w.standing.Awaits(&r.Request) })
 }
 
 // hasNothingLeft reports whether the customer has everything back, or has never given anything.
@@ -108,7 +101,7 @@ func (w *whole) findReturn(kind casefile.Kind, evidence string, nothingPaidOut b
 	repair := w.proposeRefund()
 
 	// The goods are back, and the bank has yet to pay the 40. The repair would record them as paid, and nobody would owe them.
-	wouldOwe := w.account.Returns.HasLines && w.account.Settled.Amount > 0
+	wouldOwe := w.account.Settled.Amount > 0
 	if wouldOwe && nothingPaidOut {
 		evidence += "; the file has no payout, so enter the return (coffer order return ORDER --refund ID --all), and pay out what the order then owes"
 		repair = nil
@@ -185,11 +178,11 @@ func (w *whole) comparePaid() finding {
 	case agrees:
 		return finding{}
 	case !w.standing.HasTotal():
-		r := w.history.Current()
+		r := w.History.Current()
 		evidence := fmt.Sprintf("%s, but the order is unpaid, with %s due and discounts of %s",
 			w.describeFile(), w.money(r.Price.Due), w.money(w.sumDiscounts(w.statedBy(r))))
 		return finding{cases: w.casesOf(casefile.PaidNotCommitted, w.unspent(r), r.Price.Due, evidence)}
-	case w.moneyAgrees() && len(duplicatesInFile(w.Order)) > 0: // HELD_TWICE explains the discount
+	case w.moneyAgrees() && len(w.heldTwice()) > 0: // HELD_TWICE explains the discount
 		return finding{}
 	default:
 		return w.amountsDiffer()

@@ -19,15 +19,19 @@ type proposal struct {
 	version uint64
 }
 
-// Repair returns the call that repairs a case of an order with an account, and its description. single is the case's
-// repair of one benefit, or nil. Repair returns that if a command on one benefit is what was missed, and nil if nothing
-// repairs the case.
-func (o *Order) Repair(c *casefile.Case, single *ledger.Command) (_ *ledger.Command, text string) {
-	w := wholeOf(o)
-	p, ofWholeOrder := w.propose(c, single)
-	if !ofWholeOrder {
-		return single, ""
+// HasBenefit reports whether a row is a benefit of an order, and so takes no command of its own.
+func (o *Order) HasBenefit(key ledger.OrderKey) bool {
+	return o.History.IsOrder() && revision.BenefitsOf(o.Reservations).WithoutForeign().Get(key.Benefit) != nil
+}
+
+// Repair returns the call on the whole order that repairs a case, and its description. It returns nil if there is none.
+func (o *Order) Repair(c *casefile.Case) (_ *ledger.Command, text string) {
+	if !o.History.IsOrder() {
+		return nil, ""
 	}
+
+	w := wholeOf(o)
+	p := w.propose(c)
 
 	archived := slices.ContainsFunc(o.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 })
 	if p == nil || archived || c.State != casefile.Open {
@@ -43,8 +47,8 @@ func (o *Order) Repair(c *casefile.Case, single *ledger.Command) (_ *ledger.Comm
 	return cmd, p.text
 }
 
-// propose returns the repair of c, which may be nil. ofWholeOrder is false if the case is about one benefit.
-func (w *whole) propose(c *casefile.Case, single *ledger.Command) (_ *proposal, ofWholeOrder bool) {
+// propose returns the repair of c, or nil.
+func (w *whole) propose(c *casefile.Case) *proposal {
 	inFile := w.compareFile()
 	if inFile.repair != nil {
 		inFile.repair.version = w.File.Version
@@ -53,28 +57,19 @@ func (w *whole) propose(c *casefile.Case, single *ledger.Command) (_ *proposal, 
 	uncommitted := w.standing.Uncommitted
 	i := slices.IndexFunc(uncommitted, func(p account.Payment) bool { return c.Subject == subjectOfPayment(w.ID, p.ID) })
 
-	switch {
+	switch failed := w.compareFailures(); {
 	case c.Kind.Is(casefile.PaidNotCommitted) && i >= 0:
-		return w.proposeUncommitted(uncommitted[i]), true
+		return w.proposeUncommitted(uncommitted[i])
 	case hasCase(inFile.cases, c):
-		return inFile.repair, true
+		return inFile.repair
+	case hasCase(failed.cases, c):
+		return failed.repair
 	case c.Kind == casefile.Underpaid, c.Kind == casefile.Overpaid, c.Kind == casefile.OrderUnclear:
-		p := w.proposeForGap(inFile.repair)
-		return p, p != nil
-	case single == nil, c.Kind == casefile.HeldTwice:
-		return nil, false
+		return w.proposeForGap(inFile.repair)
 	case c.Kind == casefile.LateCommit:
-		return w.proposeLateCommit(w.benefits.Get(single.Key.Benefit).Attempt(single.Attempt))
-	case slices.Contains(Kinds, c.Kind) && !hasCase(ofMessages(w.Order), c): // the next comparison closes it
-		return nil, true
-	case c.Kind == casefile.RefundNotReversed && w.history.HasWaitingRefund():
-		return nil, true
-	case c.Kind == casefile.CommittedNotPaid && len(w.account.Money) == 1: // that payment has failed after its commit
-		return w.proposeReversal(w.account.Money[0], walletsKeep), true
-	case c.Kind == casefile.ReversedNotRefunded && w.canUndo(single.ID):
-		return w.proposeUndo(single.ID), true
+		return w.proposeLateCommit(c)
 	default:
-		return nil, false
+		return nil
 	}
 }
 
@@ -102,28 +97,42 @@ func (w *whole) proposeForGap(ofFile *proposal) *proposal {
 // proposeCollection repeats the commit of a payment that came too late to spend all of its revision, if there is one.
 func (w *whole) proposeCollection() *proposal {
 	p, _ := w.standing.Problems().Missing()
-	if p == nil || !p.Bought {
+	if p != nil && !p.Bought { // a second payment has inherited the purchase, and only the first one's commit spends it
+		p = w.buyerOf(p.Original)
+	}
+	if p == nil {
 		return nil
 	}
 
-	text := fmt.Sprintf("spend %s, which the payment of order %s has bought", describeStakes(w.unspent(w.history.Revisions.Find(p.Revision))), w.ID)
+	text := fmt.Sprintf("spend %s, which the payment of order %s has bought", describeStakes(w.unspent(w.History.Revisions.Find(p.Revision))), w.ID)
 	return newProposal(ledger.OpCommitOrder, p.ID, ledger.OrderCommand{Paid: true, Revision: p.Revision}, text)
 }
 
-// proposeLateCommit returns the repair of an attempt's rejected commit. ofWholeOrder is set if that was a CommitOrder.
-func (w *whole) proposeLateCommit(a *ledger.Attempt) (_ *proposal, ofWholeOrder bool) {
-	r := w.history.Current()
+// buyerOf returns the payment that has bought a revision, or nil.
+func (w *whole) buyerOf(number uint64) *revision.Payment {
+	for _, p := range w.History.Payments.Successes() {
+		if p.Bought && p.Revision == number {
+			return p
+		}
+	}
+	return nil
+}
+
+// proposeLateCommit repeats the CommitOrder of the current revision, if its rejection has opened c.
+func (w *whole) proposeLateCommit(c *casefile.Case) *proposal {
+	r := w.History.Current()
+	_, a := c.Attempt(w.Reservations)
 	isCurrent := func(c ledger.RejectedCommit) bool { return c.ID == revision.AnonymousID(r.Number) }
 
 	switch {
-	case !slices.ContainsFunc(a.RejectedCommits, isCurrent):
-		return nil, false
+	case a == nil:
+		return nil
 	case !slices.Contains(w.offers(), r):
-		return w.proposeCollection(), true
-	case r.End == revision.Released:
-		return nil, true
+		return w.proposeCollection()
+	case r.End == revision.Released, !slices.ContainsFunc(a.RejectedCommits, isCurrent):
+		return nil
 	default:
-		return w.proposeCommit([]*revision.Revision{r}, "", r.Price.Due), true
+		return w.proposeCommit([]*revision.Revision{r}, "", r.Price.Due)
 	}
 }
 
@@ -169,12 +178,12 @@ func (w *whole) proposeCommit(fitting []*revision.Revision, payment string, amou
 
 func (w *whole) proposeRelease() *proposal {
 	text := fmt.Sprintf("release order %s, which holds %s", w.ID, describeStakes(w.held()))
-	return newProposal(ledger.OpReleaseOrder, "", ledger.OrderCommand{Revision: w.history.Accepted}, text)
+	return newProposal(ledger.OpReleaseOrder, "", ledger.OrderCommand{Revision: w.History.Accepted}, text)
 }
 
 func (w *whole) proposeRefund() *proposal {
 	text := fmt.Sprintf("record that the customer has all the money of order %s back, and return %s", w.ID, describeStakes(w.spent()))
-	if w.account.Returns.HasLines && w.account.Settled.Amount > 0 {
+	if w.account.Settled.Amount > 0 {
 		text += "; if the money is still to be paid out, enter the return instead (coffer order return --all)"
 	}
 	return w.proposeReturn(ledger.RefundRequest{Everything: true}, text)
@@ -205,7 +214,7 @@ func (w *whole) proposeReversal(p account.Payment, wallets wallets) *proposal {
 
 // proposeReturn returns nil while a refund waits, as for an approval. That call has not been missed.
 func (w *whole) proposeReturn(request ledger.RefundRequest, text string) *proposal {
-	if w.history.HasWaitingRefund() {
+	if w.History.HasWaitingRefund() {
 		return nil
 	}
 	return newProposal(ledger.OpRefundOrder, "", ledger.OrderCommand{Refund: &request}, text)
@@ -213,7 +222,7 @@ func (w *whole) proposeReturn(request ledger.RefundRequest, text string) *propos
 
 // canUndo reports whether a refund or reversal of the order stands under the given ID.
 func (w *whole) canUndo(id string) bool {
-	r := cmp.Or(w.history.Refund(id), w.history.Refunds.RepairFor(id))
+	r := cmp.Or(w.History.Refund(id), w.History.Refunds.RepairFor(id))
 	return id != "" && r != nil && !r.Cancelled()
 }
 

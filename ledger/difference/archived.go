@@ -1,62 +1,75 @@
 package difference
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
-	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
-// causes maps a kind of case to the kinds of facts whose rejection produces the same discrepancy.
-var causes = map[casefile.Kind][]fact.Kind{
-	casefile.PaidNotCommitted:    {fact.PaymentSucceeded},
-	casefile.CommittedNotPaid:    {fact.PaymentFailed, fact.OrderCancelled},
-	casefile.RefundNotReversed:   {fact.RefundSucceeded},
-	casefile.ReversedNotRefunded: {fact.RefundCancelled},
-}
+// compareWithoutHistory compares an archived order, of which the benefits and the registered payments are left, or an order
+// that the ledger has never held. No call can repair these cases.
+func (w *whole) compareWithoutHistory() []casefile.Case {
+	l := cmp.Or(w.File, &Line{})
+	spent := w.spent()
+	everSpent := slices.DeleteFunc(w.beforeRefunds(), func(s stake) bool { return s.amount == 0 })
 
-// reportedByFacts takes the amount of a discrepancy in the archived benefit b, and returns the part of it that the
-// cases of rejected facts already report. An operator corrects each case manually, so an amount reported in two cases
-// would be corrected twice.
-func (f *finder) reportedByFacts(kind casefile.Kind, b *benefit, amount int64) (sum int64) {
-	counted := map[string]bool{}
-	for i := range f.Facts {
-		row := &f.Facts[i]
-		rejected := row.Code == ledger.Gone && (row.State == fact.Exception || row.State == fact.Resolved)
-		isPayout := row.Kind == fact.RefundSucceeded && row.Amount != nil && len(row.Lines) == 0 // its case reports no benefit
-		if !rejected || isPayout || !slices.Contains(causes[kind], row.Kind) || f.refundCancelled(row) {
-			continue
-		}
-
-		for _, l := range f.view.Select(row).Lines {
-			if l.Benefit != b.key || l.Attempt != b.Number {
-				continue
-			}
-			if l.Amount == 0 { // the fact's case covers the whole benefit
-				return amount
-			}
-
-			// Count each payment or refund ID once, even if several sources report it.
-			if row.Ref == "" || !counted[row.Ref] {
-				counted[row.Ref] = true
-				sum += l.Amount
-			}
-		}
-	}
-	return min(sum, amount)
-}
-
-// refundCancelled reports whether row is a refund that another fact cancelled. A cancellation that an operator has
-// resolved is ignored, unless the refund is resolved as well.
-func (f *finder) refundCancelled(row *fact.Row) bool {
-	if row.Kind != fact.RefundSucceeded {
-		return false
+	w.account.Price.Currency = l.Currency
+	if len(everSpent) > 0 {
+		w.account.Price.Currency = everSpent[0].attempt.Leg.Currency
 	}
 
-	return slices.ContainsFunc(f.Facts, func(c fact.Row) bool {
-		cancels := c.Kind == fact.RefundCancelled && c.Ref == row.Ref
-		resolvedAlone := c.State == fact.Resolved && row.State != fact.Resolved
-		return cancels && !resolvedAlone
-	})
+	const advice = "; the order is archived, so correct the budget manually (coffer campaign fund) and close this case"
+	allMoneyBack := l.Money && l.Paid > 0 && l.Refunded >= l.Paid
+
+	switch {
+	case l.State == Cancelled && len(spent) > 0:
+		return w.casesOf(casefile.CommittedNotPaid, spent, 0, "the order file says that the order was cancelled, but it has spent "+describeStakes(spent)+advice)
+
+	case l.FullyRefunded || allMoneyBack || w.RefundedInFull():
+		// A gift card may stay spent when the bank pays back.
+		discounts := slices.DeleteFunc(spent, func(s stake) bool { return w.isWallet(s.attempt) })
+		if len(discounts) == 0 {
+			return nil
+		}
+		return w.casesOf(casefile.RefundNotReversed, discounts, 0, "the order was refunded in full, but it has spent "+describeStakes(discounts)+advice)
+
+	case l.State != Paid:
+		return nil
+
+	case len(everSpent) == 0 && !w.lists(nil):
+		return w.casesOf(casefile.PaidNotCommitted, nil, w.distance(nil), w.describeFile()+", but the ledger has spent nothing for the order")
+	}
+
+	// A file may have the discount before its refunds, unless it says that there were none.
+	mayHaveRefunds := !l.Money || l.Refunded > 0
+	if discountAgrees := w.lists(spent) || mayHaveRefunds && w.lists(everSpent); !discountAgrees {
+		return w.casesOf(casefile.PaymentDiffers, nil, w.distance(spent), w.describeFile()+", but the order has spent "+describeStakes(spent)+advice)
+	}
+	return w.compareRegistered()
+}
+
+// compareRegistered compares the money of the order file with the registered payments, if any has succeeded. Those need not
+// know of the payouts, so the amounts may agree before or after refunds.
+func (w *whole) compareRegistered() []casefile.Case {
+	var paid, refunded int64
+	for i := range w.Payments {
+		if p := &w.Payments[i]; p.State == payment.Succeeded {
+			paid += p.Amount
+			refunded += p.RefundedAmount()
+		}
+	}
+
+	l := w.File
+	difference := abs(l.Paid - l.Refunded - (paid - refunded))
+	agrees := l.Paid == paid && l.Refunded >= refunded || difference == 0
+	mayIncludeWallets := len(w.Wallets) > 0
+	if !l.Money || paid == 0 || agrees || mayIncludeWallets {
+		return nil
+	}
+
+	evidence := fmt.Sprintf("%s, but the registered payments total %s", w.describeFile(), w.money(paid-refunded))
+	return w.casesOf(casefile.PaymentDiffers, nil, difference, evidence)
 }

@@ -10,67 +10,79 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// rejects returns a step that adds a fact that was rejected because its order is archived.
-func rejects(kind fact.Kind, state fact.State, ref string, lines ...fact.Line) func(*scenario) {
-	return func(s *scenario) {
-		hears(kind, state, ref, lines...)(s)
-		s.Facts[len(s.Facts)-1].Code = ledger.Gone
-	}
+// The scripts of package account compare orders that have their history. These have none.
+
+type steps = []func(*scenario)
+
+func archives(inCart bool) func(*scenario) {
+	return func(s *scenario) { s.Reservations[0].Archive, s.Reservations[0].InCart = 1, inCart }
 }
 
-// The cases of an archived order and those of its rejected facts report each amount exactly once.
+func paidFile(paid, refunded int64, benefits ...fact.Line) func(*scenario) {
+	return file(Line{State: Paid, Money: true, Paid: paid, Refunded: refunded, Benefits: benefits})
+}
+
+func describeCases(o *Order) string {
+	var got []string
+	for _, c := range Of(o) {
+		got = append(got, fmt.Sprint(c.ID(), " ", c.Amount, " ", c.Currency))
+	}
+	return strings.Join(got, ", ")
+}
+
 func TestOfArchivedOrder(t *testing.T) {
 	t.Parallel()
-	type steps = []func(*scenario)
-	archive := func(s *scenario) { s.Reservations[0].Archive = 1 }
-	chargeback := refunds("p", "dispute", 9000, ok)
-	refund := func(state fact.State, ref string, amount int64) func(*scenario) {
-		return rejects(fact.RefundSucceeded, state, ref, line("a", amount))
-	}
-	part := refund(fact.Exception, "r", 42)
+	chargeback, returnsPart := refunds("p", "dispute", 9000, ok), does(reverses, "a", "r", 1000)
+	isWallet := func(s *scenario) { s.Wallets = []ledger.BudgetID{{Tenant: "t", Key: "SPRING"}} }
+
 	for name, tc := range map[string]struct {
 		steps steps
 		want  string
 	}{
-		"chargeback":              {steps{chargeback}, "REFUND_NOT_REVERSED 3000"},
-		"refund":                  {steps{part}, ""},
-		"refund, then chargeback": {steps{part, chargeback}, "REFUND_NOT_REVERSED 2958"},
-		"chargeback, then refund": {steps{chargeback, part}, "REFUND_NOT_REVERSED 2958"},
-		"resolved refund":         {steps{refund(fact.Resolved, "r", 42), chargeback}, "REFUND_NOT_REVERSED 2958"},
-		"refund reported twice":   {steps{part, part, chargeback}, "REFUND_NOT_REVERSED 2958"},
-		"refunds of everything":   {steps{part, refund(fact.Exception, "s", 2958), chargeback}, ""},
-		"cancelled refund":        {steps{part, rejects(fact.RefundCancelled, fact.Exception, "r"), chargeback}, "REFUND_NOT_REVERSED 3000"},
-		"refund resolved earlier": {steps{hears(fact.RefundSucceeded, fact.Resolved, "r", line("a", 42)), chargeback}, "REFUND_NOT_REVERSED 3000"},
-		"fact of another kind":    {steps{chargeback, rejects(fact.PaymentSucceeded, fact.Exception, "q")}, "REFUND_NOT_REVERSED 3000"},
-		"fact of another benefit": {steps{chargeback, rejects(fact.RefundSucceeded, fact.Exception, "r", line("b", 42))}, "REFUND_NOT_REVERSED 3000"},
-		"order file":              {steps{part, file(Line{State: Paid, Benefits: []fact.Line{line("a", 3060)}})}, "PAID_NOT_COMMITTED 60"},
-		"cancelled in both":       {steps{rejects(fact.OrderCancelled, fact.Exception, ""), file(Line{State: Cancelled})}, ""},
+		"nothing has happened":             {nil, ""},
+		"chargeback":                       {steps{chargeback}, "REFUND_NOT_REVERSED/o/a 3000 BRL"},
+		"chargeback after a return":        {steps{returnsPart, chargeback}, "REFUND_NOT_REVERSED/o/a 2000 BRL"},
+		"chargeback of a part":             {steps{refunds("p", "dispute", 100, ok)}, ""},
+		"chargeback beside a gift card":    {steps{isWallet, chargeback}, ""},
+		"refund in flight":                 {steps{refunds("p", "r", 9000, 0)}, ""},
+		"file: agrees":                     {steps{paidFile(9000, 0, line("a", 3000))}, ""},
+		"file: a larger discount":          {steps{paidFile(9000, 0, line("a", 3060))}, "PAYMENT_DIFFERS/o 60 BRL"},
+		"file: a smaller total":            {steps{paidFile(9000, 0, line("", 1000))}, "PAYMENT_DIFFERS/o 2000 BRL"},
+		"file: other money":                {steps{paidFile(8000, 0, line("", 3000))}, "PAYMENT_DIFFERS/o 1000 BRL"},
+		"file: lacks a registered refund":  {steps{refunds("p", "r", 100, ok), paidFile(9000, 0)}, "PAYMENT_DIFFERS/o 100 BRL"},
+		"file: discount before the return": {steps{returnsPart, paidFile(9000, 3000, line("", 3000))}, ""},
+		"file: discount after the return":  {steps{returnsPart, paidFile(9000, 3000, line("", 2000))}, ""},
+		"file: no refund for the return":   {steps{returnsPart, paidFile(9000, 0, line("", 3000))}, "PAYMENT_DIFFERS/o 1000 BRL"},
+		"file: cancelled":                  {steps{file(Line{State: Cancelled})}, "COMMITTED_NOT_PAID/o/a 3000 BRL"},
+		"file: refunded":                   {steps{paidFile(9000, 9000, line("", 3000))}, "REFUND_NOT_REVERSED/o/a 3000 BRL"},
+		"file: refunded in both":           {steps{does(reverses, "a", "r", 3000), paidFile(9000, 9000, line("", 3000))}, ""},
 	} {
-		o := tell(slices.Concat(steps{holds("a"), pays("p", ok), does(commits, "a", "p", 0), archive}, tc.steps)...)
-		for _, o := range []*Order{o, o.At(minute(100))} {
-			var got []string
-			for _, c := range Of(o) {
-				got = append(got, fmt.Sprint(c.Kind, " ", c.Amount))
-			}
-			if s := strings.Join(got, ", "); s != tc.want {
-				t.Errorf("%s: got %q, want %q", name, s, tc.want)
-			}
+		o := tell(slices.Concat(steps{holds("a"), pays("p", ok), does(commits, "a", "p", 0)}, tc.steps, steps{archives(true)})...)
+		if got := describeCases(o); got != tc.want {
+			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}
 	}
 }
 
-// An archived order has no history. What its payment did not spend was an unpaid revision, and is nobody's debt.
-func TestArchivedCartOwesNoUnpaidHold(t *testing.T) {
+func TestOfIDWithoutOrder(t *testing.T) {
 	t.Parallel()
-	part := func(c *ledger.Command) { c.Partial = true }
+	discounted := paidFile(9000, 0, line("", 1000))
 
-	for inCart, want := range map[bool]int{true: 0, false: 1} {
-		o := tell(holds("a"), does(commits, "a", "p", 1000, part), hears(fact.PaymentSucceeded, fact.Applied, "p"), does(ledger.OpRelease, "a", "", 0))
-		o.Reservations[0].Archive = 1
-		o.Reservations[0].InCart = inCart
-
-		if got := Of(o); len(got) != want {
-			t.Errorf("in a cart: %t: got the cases %v, want %d", inCart, got, want)
+	for name, tc := range map[string]struct {
+		steps        steps
+		reservations bool
+		want         string
+	}{
+		"unknown":                   {steps{discounted}, false, "PAID_NOT_COMMITTED/o 1000 BRL"},
+		"unknown, with no discount": {steps{paidFile(9000, 0, line("", 0))}, false, ""},
+		"unknown and cancelled":     {steps{file(Line{State: Cancelled})}, false, ""},
+		"an archived cart":          {steps{holds("a"), does(expires, "a", "", 0), archives(true), discounted}, false, "PAID_NOT_COMMITTED/o 1000 BRL"},
+		"a held reservation":        {steps{holds("a"), discounted}, true, ""},
+		"an archived reservation":   {steps{holds("a"), does(commits, "a", "p", 0), archives(false), discounted}, true, ""},
+	} {
+		o := tell(tc.steps...)
+		if got := describeCases(o); got != tc.want || o.IsReservations() != tc.reservations {
+			t.Errorf("%s: got %q and reservations %t, want %q and %t", name, got, o.IsReservations(), tc.want, tc.reservations)
 		}
 	}
 }

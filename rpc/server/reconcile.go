@@ -47,9 +47,15 @@ func (s *ledgerService) Reconcile(ctx context.Context, m *cofferv1.ReconcileRequ
 	if err != nil {
 		return nil, err
 	}
-	res.CutoffTime, res.Orders = convert.Timestamp(cutoff), uint32(len(results))
+	res.CutoffTime = convert.Timestamp(cutoff)
 	for i := range results {
 		result := &results[i]
+		if result.Reservations {
+			res.Reservations = append(res.Reservations, result.Order)
+			continue
+		}
+
+		res.Orders++
 		if result.Moving {
 			res.Moving++
 		}

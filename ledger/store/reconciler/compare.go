@@ -9,16 +9,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/difference"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // comparison is the result of comparing an order's records.
 type comparison struct {
-	// found lists the differences at the cutoff.
+	// found lists the differences to report.
 	found []casefile.Case
 	// cases lists the cases that should be open.
 	cases []casefile.Case
 	// unsettled reports that the order changed within the grace period or is too large to compare.
 	unsettled bool
+	// reservations reports that the ID names reservations, which are not compared.
+	reservations bool
 	// postponed reports that a difference gets no case yet, because the order changed within the grace period.
 	postponed bool
 	// file is the line to store with the cases, or nil. newFile is set if it must be stored although they are the same.
@@ -29,12 +32,12 @@ type comparison struct {
 }
 
 func (v *comparison) report(res *Result) {
-	res.Differences, res.Moving = v.found, v.unsettled
+	res.Differences, res.Moving, res.Reservations = v.found, v.unsettled, v.reservations
 	res.OnlyWithWallets, res.OnlyWithoutWallets = v.onlyWithWallets, v.onlyWithoutWallets
 }
 
-// compare compares an order's records at the cutoff. A new difference gets a case if it exists both at the cutoff and
-// now. An existing case stays open while its difference persists.
+// compare compares an order's records. An order's history has no past states, so a new difference gets a case only if the
+// order has not changed since the grace period before the cutoff. An existing case stays open while its difference persists.
 func (o *order) compare(now time.Time, opts Look, fileLine *difference.Line) (v comparison) {
 	if o.restore(opts.archived); o.lacksArchivedRows() { // only compareArchived can compare such an order
 		return comparison{cases: o.Open}
@@ -44,27 +47,22 @@ func (o *order) compare(now time.Time, opts Look, fileLine *difference.Line) (v 
 	}
 
 	switch {
-	case !o.HasAccount():
+	case o.IsReservations(): // nothing can show that the difference of a stored case is gone
+		return comparison{cases: o.Open, reservations: true}
 	case fileLine != nil:
-		return o.compareAccount(now, opts, fileLine)
-	case o.file != nil && o.file.Version == 0: // its cases are from before store format 7, and may have other names now
+		return o.compareLine(now, opts, fileLine)
+	case o.file != nil && o.file.Version == 0: // the order had no account then, so its cases may have other names now
 		return o.withLine(*o.file)
 	}
 
-	o.File, v.file = fileLine, fileLine
-	current := difference.Of(&o.Order)
-	atCutoff, cutoff, found := &o.Order, now, current
-	if !opts.Cutoff.IsZero() {
-		cutoff = opts.Cutoff
-		atCutoff = o.At(cutoff)
-		found = difference.Of(atCutoff)
+	o.File = nil
+	current := o.differences()
+	if v.unsettled = o.Changed().After(idleSince(now, opts)); !v.unsettled {
+		v.found = current
 	}
-	if v.unsettled = atCutoff.Changed().After(cutoff.Add(-opts.Grace)); !v.unsettled {
-		v.found = found
-	}
-	if fileLine == nil && o.file != nil { // keep the cases from an earlier order file while they still apply
+	if o.file != nil { // keep the cases from an earlier order file while they still apply
 		o.File = o.file
-		for _, c := range difference.Of(&o.Order) {
+		for _, c := range o.differences() {
 			if containsCase(o.Open, &c) && !containsCase(current, &c) {
 				current = append(current, c)
 			}
@@ -80,11 +78,22 @@ func (o *order) compare(now time.Time, opts Look, fileLine *difference.Line) (v 
 	return v
 }
 
+// idleSince returns the time after which a compared order must not have changed.
+func idleSince(now time.Time, opts Look) time.Time { return cmp.Or(opts.Cutoff, now).Add(-opts.Grace) }
+
+// differences returns the order's differences, as far as the store's format has cases for them. The migration to format 11
+// opens the others.
+func (o *order) differences() []casefile.Case {
+	return slices.DeleteFunc(difference.Of(&o.Order), func(c casefile.Case) bool {
+		return c.Kind == casefile.ForeignReservation && o.format < schema.Format11
+	})
+}
+
 // needsWrite reports whether a difference was postponed, or v.cases differs from the cases that are open now.
 func (v *comparison) needsWrite(open []casefile.Case) bool {
 	return v.postponed || v.newFile || len(open) != len(v.cases) || slices.ContainsFunc(v.cases, func(c casefile.Case) bool {
 		return !slices.ContainsFunc(open, func(o casefile.Case) bool {
-			return o.Kind == c.Kind && o.Subject == c.Subject && o.Amount == c.Amount && o.Refund == c.Refund
+			return o.Kind == c.Kind && o.Subject == c.Subject && o.Amount == c.Amount
 		})
 	})
 }
@@ -93,19 +102,22 @@ func containsCase(list []casefile.Case, c *casefile.Case) bool {
 	return slices.ContainsFunc(list, func(o casefile.Case) bool { return o.Kind.Is(c.Kind) && o.Subject == c.Subject })
 }
 
-// compareAccount is like compare for an order with an account, and its line in a file. The order's history has no past
-// states, so an order that has changed since the cutoff is left for the next file.
-func (o *order) compareAccount(now time.Time, opts Look, fileLine *difference.Line) comparison {
-	changed := ledger.Later(o.Changed(), o.History.Changed)
+// compareLine is like compare for an order and its line in a file. An order that has changed since the cutoff is left for
+// the next file.
+func (o *order) compareLine(now time.Time, opts Look, fileLine *difference.Line) comparison {
+	changed := o.Changed()
+	if o.History != nil {
+		changed = ledger.Later(changed, o.History.Changed)
+	}
 	changing := slices.ContainsFunc(o.Reservations, func(r ledger.Reservation) bool { return r.Fence != 0 })
 
-	if changing || changed.After(cmp.Or(opts.Cutoff, now).Add(-opts.Grace)) {
+	if changing || changed.After(idleSince(now, opts)) {
 		v := o.compare(now, opts, nil)
 		v.found, v.unsettled = nil, true
 		return v
 	}
 
-	if opts.MayIncludeWallets && len(o.Wallets) > 0 {
+	if opts.MayIncludeWallets && len(o.Wallets) > 0 && o.History.IsOrder() {
 		return o.compareBothWays(now, opts, *fileLine)
 	}
 	return o.withLine(*fileLine)
@@ -132,11 +144,11 @@ func (o *order) compareBothWays(now time.Time, opts Look, line difference.Line) 
 	return v
 }
 
-// withLine returns the cases of an order with an account, and records in the line which order it was compared with.
+// withLine returns the cases of an order, and records in the line which order it was compared with.
 func (o *order) withLine(line difference.Line) comparison {
 	line.Version = o.Version()
 	o.File = &line
 
-	found := difference.Of(&o.Order)
+	found := o.differences()
 	return comparison{found: found, cases: found, file: &line, newFile: len(found) > 0 && !reflect.DeepEqual(o.file, &line)}
 }

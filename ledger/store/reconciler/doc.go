@@ -10,6 +10,9 @@
 // compared once it has been unchanged for a grace period, and repeatedly while it has a case. Progress is saved after
 // the comparison, so a crash may repeat orders but never skips one.
 //
+// An ID of reservations is skipped. Its cases from before format 11 stay open until a person closes them, and so do those of
+// a kind that package difference no longer finds.
+//
 // The reconciler reads ledger entries through their events, so it notices a missing event as a gap in a bucket's
 // sequence numbers. A gap appears only once a later event arrives; until then, only the audit can detect the loss.
 package reconciler

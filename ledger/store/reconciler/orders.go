@@ -50,7 +50,7 @@ type Key struct{ Tenant, Order string }
 
 // Look holds the options of one comparison of orders; see [Reconciler.Orders].
 type Look struct {
-	// Cutoff is the time as of which orders are compared. Zero means now.
+	// Cutoff is the time of the other records. An order that has changed since is skipped. Zero means now.
 	Cutoff time.Time
 	// Grace is how long an order must be unchanged before a difference is reported.
 	Grace time.Duration
@@ -69,11 +69,14 @@ type Look struct {
 // Result is the outcome of comparing one order.
 type Result struct {
 	Key
-	// Differences lists the differences at the cutoff. A difference that still exists now has an open case, unless an
-	// operator dismissed that case. Opened lists the newly opened cases.
+	// Differences lists the differences. Each has an open case, unless an operator dismissed that
+	// case. Opened lists the newly opened cases.
 	Differences, Opened []casefile.Case
 	// Moving reports that the order was skipped, because it changed within the grace period or has too many benefits.
 	Moving bool
+	// Reservations reports that the ID was skipped, because it names reservations. Its open cases stay until a person
+	// closes them.
+	Reservations bool
 	// OnlyWithWallets and OnlyWithoutWallets report that the order's line agrees in just one of these readings. They
 	// require [Look.MayIncludeWallets].
 	OnlyWithWallets, OnlyWithoutWallets bool
@@ -220,6 +223,8 @@ type order struct {
 	lateCommitCases []casefile.Case
 	// caseIndex holds the index rows of the order's cases.
 	caseIndex []kv.KeyValue
+	// format is the store format that the order's cases may use.
+	format uint64
 }
 
 // resolution returns the reason for closing c.

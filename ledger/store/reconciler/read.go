@@ -3,7 +3,6 @@ package reconciler
 import (
 	"cmp"
 	"slices"
-	"sync"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
@@ -20,9 +19,6 @@ import (
 type pendingOrder struct {
 	schema.OrderRows
 	cases kv.Rows
-	// tenantHasPayments reports whether the tenant records payments. If it does, the imported order file is also compared
-	// with the payments. The function is nil if there is no order file.
-	tenantHasPayments func() (bool, error)
 }
 
 // readOrders reads orders and resets their results. It sets archived[i] if order i must be compared with its archived
@@ -74,44 +70,27 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 		return nil, err
 	}
 	payments, carts, facts, caseRows, histories := tables[0], tables[1], tables[2], tables[3], tables[4]
-	pending, hasPayments := make([]pendingOrder, len(orders)), map[string]func() (bool, error){}
+	pending := make([]pendingOrder, len(orders))
 	for i, k := range orders {
 		reservations := r.readReservations(tx, opts, k)
-		if opts.Files[k] != nil && hasPayments[k.Tenant] == nil {
-			hasPayments[k.Tenant] = r.checkHasPayments(tx, k.Tenant)
-		}
 		rows := schema.OrderRows{Reservations: reservations, Payments: payments[i], Facts: facts[i], Carts: carts[i], History: histories[i]}
 		rows.Row = history.NoRow()
 		if !opts.inline[k] {
 			rows.Row = tx.Get(r.keys.Order(k.Tenant, k.Order))
 		}
-		pending[i] = pendingOrder{rows, caseRows[i], hasPayments[k.Tenant]}
+		pending[i] = pendingOrder{rows, caseRows[i]}
 	}
 	return pending, nil
 }
 
-// checkHasPayments starts the reads that determine whether a tenant has any payment.
-func (r *Reconciler) checkHasPayments(tx kv.Reader, tenant string) func() (bool, error) {
-	firstPayment := tx.Range(r.keys.AllPayments(tenant), kv.RangeOptions{Limit: 1})
-	return sync.OnceValues(func() (bool, error) {
-		rows, _, err := firstPayment.Wait()
-		return len(rows) > 0, err
-	})
-}
-
 // awaitOrder waits for an order's reads and decodes them. The caller adds the cases with loadCases.
 func (r *Reconciler) awaitOrder(k Key, pending pendingOrder) (*order, error) {
-	o := &order{Order: difference.Order{Tenant: k.Tenant, ID: k.Order}}
+	o := &order{Order: difference.Order{Tenant: k.Tenant, ID: k.Order}, format: r.db.KnownFormat()}
 	err := r.keys.DecodeOrder(&o.Order, pending.OrderRows)
 	if err != nil {
 		return nil, err
 	}
 
-	if pending.tenantHasPayments != nil {
-		if o.RegistersPayments, err = pending.tenantHasPayments(); err != nil {
-			return nil, err
-		}
-	}
 	if o.caseIndex, _, err = pending.cases.Wait(); err != nil {
 		return nil, err
 	}
@@ -127,7 +106,6 @@ func (r *Reconciler) loadCases(tx kv.Reader, o *order) error {
 			o.lateCommitCases = append(o.lateCommitCases, c)
 		case c.State == casefile.Open && slices.Contains(difference.Kinds, c.Kind):
 			o.Open = append(o.Open, c)
-			o.RegistersPayments = o.RegistersPayments || c.Kind == casefile.PaymentDiffers
 		}
 	}
 	if err != nil || len(o.Open) == 0 {

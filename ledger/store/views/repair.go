@@ -1,7 +1,6 @@
 package views
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -15,93 +14,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Repair returns the command that fixes a case of the explained order, with its description; see [casefile.Case.Repair].
+// Repair returns the command that fixes a case of the explained ID, with its description. That is a call on the whole order
+// ([difference.Order.Repair]), or a command on one reservation or charge ([casefile.Case.Repair]).
 func (ex *Explanation) Repair(c *casefile.Case) (cmd ledger.Command, text string, ok bool) {
-	cmd, text, ok = ex.repairBenefit(c)
-	if !ex.whole.HasAccount() {
-		return cmd, text, ok
+	if cmd, text, ok = c.Repair(ex.Reservations); ok && !ex.whole.HasBenefit(cmd.Key) {
+		return cmd, text, true
 	}
 
-	var single *ledger.Command
-	if ok {
-		single = &cmd
-	}
-
-	repair, wholeText := ex.whole.Repair(c, single)
+	repair, text := ex.whole.Repair(c)
 	if repair == nil {
 		return ledger.Command{}, "", false
 	}
-	return *repair, cmp.Or(wholeText, text), true
-}
-
-// repairBenefit returns the repair of a case as a command on one benefit.
-func (ex *Explanation) repairBenefit(c *casefile.Case) (cmd ledger.Command, text string, ok bool) {
-	if !c.Kind.OfFact() {
-		cmd, text, ok = c.Repair(ex.Reservations)
-		if ok && ex.repeatsFact(c, &cmd) {
-			return ledger.Command{}, "", false
-		}
-		return cmd, text, ok
-	}
-
-	ex.payments.Reservations = ex.Reservations
-	for i := range ex.payments.Facts {
-		f := &ex.payments.Facts[i]
-		if f.ID.String() != c.Subject {
-			continue
-		}
-		for _, m := range ex.payments.Missing(&f.Fact) {
-			if m.Attempt != nil {
-				key := ledger.OrderKey{Tenant: c.Tenant, Order: c.Order, Benefit: m.Benefit}
-				return c.RepairMissing(key, m.Attempt, m.Amount)
-			}
-		}
-	}
-	return cmd, "", false
-}
-
-// repeatsFact reports whether a fact may still move the amount that the repair of c moves. The two commands have
-// different IDs, so both would take effect. A fact without an amount moves only what is left.
-func (ex *Explanation) repeatsFact(c *casefile.Case, repair *ledger.Command) bool {
-	if repair.Op == ledger.OpRelease {
-		return false
-	}
-
-	statesAmount := func(l fact.Line) bool { return l.Benefit == repair.Key.Benefit && l.Amount > 0 }
-	return slices.ContainsFunc(ex.payments.Facts, func(f fact.Row) bool {
-		switch {
-		case !slices.ContainsFunc(f.Lines, statesAmount):
-			return false
-		case f.Kind == fact.PaymentSucceeded:
-			return c.Kind == casefile.PaidNotCommitted && isBeingTried(&f)
-		case f.Kind == fact.RefundSucceeded:
-			return c.Kind == casefile.RefundNotReversed && ex.awaitsRefund(&f, repair.Key)
-		default:
-			return false
-		}
-	})
-}
-
-// isBeingTried reports whether the command of a payment's fact may be on its way, or wait for approval. If it is sent
-// only after the repair, the fact counts that repair as its own commit.
-func isBeingTried(f *fact.Row) bool {
-	return f.State == fact.Pending || f.State == fact.Exception && fact.Transient(f.Code)
-}
-
-// awaitsRefund reports whether the refund that f reports has yet to reach a benefit. No repair can stand in for it,
-// because a later cancellation finds the refund by its ID.
-func (ex *Explanation) awaitsRefund(f *fact.Row, key ledger.OrderKey) bool {
-	stored := ex.payments.History.Refund(f.Ref)
-	passedToOrder := stored != nil && !stored.Cancelled()
-	if !f.State.Open() && !passedToOrder {
-		return false
-	}
-
-	appliedOrVoid := func(r ledger.Receipt) bool { return r.Op == ledger.OpReverse && r.ID == f.Ref && r.Rejection == "" }
-	reached := func(a ledger.Attempt) bool { return slices.ContainsFunc(a.Receipts, appliedOrVoid) }
-	return !slices.ContainsFunc(ex.Reservations, func(r ledger.Reservation) bool {
-		return r.Key == key && slices.ContainsFunc(r.Attempts, reached)
-	})
+	return *repair, text, true
 }
 
 // needsRecords reports whether the repair of a case depends on more than its order's reservations.
@@ -125,9 +49,8 @@ func (s *Views) readRecords(ctx context.Context, ex *Explanation, tenant string,
 		if err := s.keys.DecodeOrder(o, rows); err != nil {
 			return err
 		}
-		ex.payments.Facts, ex.payments.History = o.Facts, o.History
 
-		if !o.HasAccount() {
+		if !o.History.IsOrder() {
 			return nil
 		}
 		if o.File, err = schema.AwaitOrderFile(file); err != nil {

@@ -6,7 +6,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/difference"
-	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -85,9 +84,7 @@ type Explanation struct {
 	History    []HistoryEvent
 	Attributes []ledger.Attribute
 
-	// payments holds the facts and the history of the order, if the repair of an open case depends on them.
-	payments fact.View
-	// whole then holds all records of the order, even if one benefit is explained.
+	// whole holds all records of the order if the repair of an open case depends on them, even if one benefit is explained.
 	whole difference.Order
 }
 

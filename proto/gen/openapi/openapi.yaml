@@ -3893,7 +3893,9 @@ components:
 
             An order file changes no verdict. Its money is compared after refunds, and its discount may agree before or after refunds. A dispute that only the order knows is no difference. If the file has other amounts than the order, the case has no repair. If the file has no payment for a cancelled order, wallets return by default.
 
-            For an order with priced lines, a file's state refunded with a refunded amount of 0 means that the payout is still to come. If Coffer has missed that return, there is no repair: call RefundOrder with everything. An empty amount means that all the money is back, and so does 0 without priced lines.
+            A file's state refunded with a refunded amount of 0 means that the payout is still to come. If Coffer has missed that return, there is no repair: call RefundOrder with everything. An empty amount means that all the money is back.
+
+            The repair of an order is always a call on the whole order. Of the cases of reservations, only LATE_COMMIT has one.
         repair_text:
           type: string
         reservations:
@@ -6985,7 +6987,7 @@ components:
           description: True if the order's state says that all of it was refunded.
           type: boolean
         includes_wallets:
-          description: True if paid_minor and refunded_minor include what gift cards and store credit have paid. It applies to orders with a total.
+          description: True if paid_minor and refunded_minor include what gift cards and store credit have paid.
           type: boolean
         order_id:
           maxLength: 128
@@ -6996,7 +6998,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         payout_pending:
-          description: True if all goods are back, but not all money is paid out. With fully_refunded, nothing is paid out yet. Without it, only refunded_minor is. It applies to orders with priced lines.
+          description: True if all goods are back, but not all money is paid out. With fully_refunded, nothing is paid out yet. Without it, only refunded_minor is.
           type: boolean
         refunded_minor:
           example: "1250"
@@ -8037,7 +8039,7 @@ components:
     ReconcileRequest:
       properties:
         cutoff_time:
-          description: The time at which both sides are compared, such as when the order file was exported. Defaults to now. Pass the cutoff_time of the first response in the requests for later pages.
+          description: The time of the comparison, such as when the order file was exported. An order that has changed since counts as moving. Defaults to now. Pass the cutoff_time of the first response in the requests for later pages.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -8080,6 +8082,11 @@ components:
         orders:
           description: The number of orders compared. The moving field counts those that changed within the grace period; reconcile them again later.
           type: integer
+        reservations:
+          description: The IDs that were skipped, because they name reservations and no order. The orders field does not count them.
+          items:
+            type: string
+          type: array
         unreadable:
           description: The orders that have unreadable rows.
           items:
@@ -14234,7 +14241,7 @@ paths:
   /coffer.v1.LedgerService/Reconcile:
     post:
       description: |-
-        Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone.
+        Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone. An ID that has only reservations is skipped.
 
         "coffer reconcile" replays each wallet in a call of its own, and writes its cutoff to it unless a report has made that time final.
       operationId: LedgerReconcile

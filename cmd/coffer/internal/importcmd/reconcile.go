@@ -26,7 +26,7 @@ import (
 type Reconcile struct {
 	cli.ServerFlags `embed:""`
 
-	Cutoff time.Time     `help:"Compare both sides as they were at this time (RFC 3339; default: now)." placeholder:"2026-05-01T00:00:00Z"`
+	Cutoff time.Time     `help:"Replay up to this time, and skip orders that have changed since (RFC 3339; default: now)." placeholder:"2026-05-01T00:00:00Z"`
 	Grace  time.Duration `help:"Ignore discrepancies in orders that changed within this period." default:"15m" placeholder:"15m" range:"0s or more"`
 
 	Orders      string            `help:"Compare only the orders in this CSV file; - is standard input." placeholder:"FILE"`
@@ -45,15 +45,16 @@ type Reconcile struct {
 
 // Help returns the extended help text.
 func (Reconcile) Help() string {
-	return `Replays every budget and wallet up to one cutoff, and compares every order as of that time
-with its payments and with the facts reported by other systems. Each discrepancy opens a
+	return `Replays every budget and wallet up to one cutoff, and compares every order with its
+payments, its statements and the facts reported by other systems. Each discrepancy opens a
 case, which closes automatically when the discrepancy disappears. The nodes do this
 continuously; run the command to get a report, use another cutoff or check an order file.
 
 An order file has one row per order or per benefit. Set --cutoff to the time at which the
 file was exported.
 
-The exit code is 1 if there are discrepancies.
+The exit code is 1 if there are discrepancies. An ID that has only reservations is no order.
+It is skipped and counted, also if an order file lists it.
 
 Zero-cost benefits are not compared. Eight budgets or wallets are replayed at a time, which
 takes minutes for thousands of them on a distant store.
@@ -84,6 +85,10 @@ type reconcileSummary struct {
 	// lists as in progress.
 	RecentlyChanged int `json:"moving,omitempty"`
 	Open            int `json:"open,omitempty"`
+	// Reservations counts the IDs that name reservations, which are not compared. FirstReservations holds the first
+	// maxShownDifferences of those in an order file.
+	Reservations      int      `json:"reservations,omitempty"`
+	FirstReservations []string `json:"first_reservations,omitempty"`
 	// Skipped counts what was not compared: open orders, keyed by state, and non-data rows, keyed by kind.
 	Skipped map[string]int `json:"not_compared,omitempty"`
 	// Differences is keyed by kind.
@@ -222,6 +227,11 @@ func (r *Reconcile) compare(c *cli.Context, s *cli.Server, sum *reconcileSummary
 	sum.OnlyWithGiftCards += int(res.GetOnlyWithWallets())
 	sum.onlyWithoutGiftCards += int(res.GetOnlyWithoutWallets())
 	sum.Unreadable = append(sum.Unreadable, res.GetUnreadable()...)
+	sum.Reservations += len(res.GetReservations())
+	if len(req.GetOrders()) > 0 {
+		sum.FirstReservations = append(sum.FirstReservations, res.GetReservations()...)
+		sum.FirstReservations = sum.FirstReservations[:min(sum.Reservations, maxShownDifferences)]
+	}
 	for _, d := range res.GetDifferences() {
 		sum.add(d)
 	}
@@ -348,12 +358,18 @@ func printReconcileSummary(c *cli.Context, sum *reconcileSummary) {
 	for _, order := range sum.Unreadable {
 		c.Printf("order %s cannot be read: coffer audit shows why\n", order)
 	}
+	for _, id := range sum.FirstReservations {
+		c.Printf("%s was not compared: it names reservations, and no order\n", id)
+	}
 	if sum.Budgets > 0 {
 		c.Printf("%s replayed, ", terminal.Count(int64(sum.Budgets), "budget"))
 	}
 	c.Printf("%s compared as of %s", terminal.Count(int64(sum.Orders), "order"), terminal.Timestamp(timestamppb.New(sum.Cutoff)))
 	if sum.RecentlyChanged > 0 {
 		c.Printf("; %d recently changed and skipped (see --grace)", sum.RecentlyChanged)
+	}
+	if sum.Reservations > 0 {
+		c.Printf("; %s of reservations skipped", terminal.Count(int64(sum.Reservations), "ID"))
 	}
 	if sum.Open > 0 {
 		c.Printf("; %d not compared", sum.Open)

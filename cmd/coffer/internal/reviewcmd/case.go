@@ -51,11 +51,10 @@ Kinds of differences:
   REFUND_UNUSABLE        A refund went to a blocked card or wallet, or to expired credits.
   SOLD_CARD_UNPAID       The price of a gift card has gone back to its buyer.
   LATE_COMMIT            A commit came after its hold had expired.
-  PAID_TWICE             Two payments have paid for a cart without a total.
-  HELD_TWICE             Two equal benefits share a quote, or only one was paid.
-  ORPHAN_HOLD            A cancelled, completed or unpaid order has a hold.
+  HELD_TWICE             Two equal benefits share a quote, or the order file has only one.
+  FOREIGN_RESERVATION    A reservation has money under an order's ID. Release or refund it.
+  ORPHAN_HOLD            The order file has a cancelled or refunded order that has a hold.
   REFUND_NOT_REVERSED    The customer was refunded, but the benefit is spent.
-  REVERSED_NOT_REFUNDED  The benefit is back, but the customer got no refund.
   PAYMENT_DIFFERS        The order file has other amounts than Coffer.
   NOT_IN_STATEMENT       The channel's statements lack a committed payment.
   BALANCE_DRIFT          A balance differs from the sum of its entries.
@@ -68,6 +67,8 @@ Kinds of differences:
   REGION_OVERSPENT       A region spent funds that another had taken over.
   TERMS_DIFFER           A discount, schedule, code or limit differs by region.
   STORE_RESTORED         The store may have lost commands.
+  UPGRADE_REVIEW         An older order has a problem that no verdict shows. Check it, and
+                         close the case.
 
 The list also has the cases of facts, registered payments, sagas, parked events and approval
 requests. An order opens UNDERPAID, OVERPAID and ORDER_UNCLEAR itself, so "coffer reconcile"

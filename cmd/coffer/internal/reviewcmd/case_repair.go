@@ -21,19 +21,14 @@ func (caseRepair) Help() string {
 modifies existing entries. It may require approval. The case closes when its cause
 disappears, and reopens if the cause returns.
 
-For an order with a total, the repair is the call that the order has missed. Coffer moves
+The repair of an order is the call that the whole order has missed. Coffer moves
 no money at the bank, so first make sure that the customer has really paid, or has the money
 back. The repair is refused if the order has changed since its case was computed.
 Compare a current file, and repair again. A repair also closes the order's other cases about
 the same call. The role finance can send any repair, which then waits for approval.
 
-Any other order is repaired one benefit at a time, so a rejected repair, as for a revoked
-code, holds up the others. A repair that adds to a partly spent benefit is a commit, and
-needs no approval. After the repair of such a cart's late commit, repeat that commit.
-
-Before you repair a single benefit, make sure that your own service's call is not merely
-delayed. Coffer cannot match the repair to a later partial commit, reclaim or refund, so the
-money would move twice.
+Of the cases of reservations, only LATE_COMMIT has a repair, which reclaims what the rejected
+commits asked for. If a commit of the whole ID was rejected, repeat that commit afterwards.
 
 Examples:
   coffer case repair PAID_NOT_COMMITTED/o-1001/coupon:SPRING --dry-run
@@ -136,6 +131,8 @@ func manualAdvice(res *cofferv1.GetCaseResponse) string {
 		return "send the call that the order has missed, or correct the order file and compare it again; otherwise close it with a reason (coffer case close)"
 	case settle != "":
 		return settle + " resolves its cause"
+	case k.GetKind() == "FOREIGN_RESERVATION":
+		return "release or refund the reservation (coffer order release or coffer order refund, with its key), which closes the case"
 	case k.GetKind() == "PAID_NOT_COMMITTED", k.GetKind() == "REFUND_NOT_REVERSED":
 		return "if a payment or refund of its order still waits (coffer fact list, coffer approval list), let it apply, which closes the case; " +
 			"otherwise investigate it, then close it with a reason (coffer case close)"

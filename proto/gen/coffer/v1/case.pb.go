@@ -646,9 +646,10 @@ type GetCaseResponse struct {
 	// refunds. A dispute that only the order knows is no difference. If the file has other amounts than the order, the
 	// case has no repair. If the file has no payment for a cancelled order, wallets return by default.
 	//
-	// For an order with priced lines, a file's state refunded with a refunded amount of 0 means that the payout is still
-	// to come. If Coffer has missed that return, there is no repair: call RefundOrder with everything. An empty amount
-	// means that all the money is back, and so does 0 without priced lines.
+	// A file's state refunded with a refunded amount of 0 means that the payout is still to come. If Coffer has missed
+	// that return, there is no repair: call RefundOrder with everything. An empty amount means that all the money is back.
+	//
+	// The repair of an order is always a call on the whole order. Of the cases of reservations, only LATE_COMMIT has one.
 	Repair     *Command `protobuf:"bytes,3,opt,name=repair,proto3" json:"repair,omitempty"`
 	RepairText string   `protobuf:"bytes,4,opt,name=repair_text,json=repairText,proto3" json:"repair_text,omitempty"`
 	// The affected order's reservations and timeline, as returned by ExplainOrder, followed by its payments.

@@ -1185,8 +1185,8 @@ func (x *VerifyChainResponse) GetOk() bool {
 
 type ReconcileRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The time at which both sides are compared, such as when the order file was exported. Defaults to now. Pass the
-	// cutoff_time of the first response in the requests for later pages.
+	// The time of the comparison, such as when the order file was exported. An order that has changed since counts as
+	// moving. Defaults to now. Pass the cutoff_time of the first response in the requests for later pages.
 	CutoffTime *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=cutoff_time,json=cutoffTime,proto3" json:"cutoff_time,omitempty"`
 	// How long an order must have been unchanged before the cutoff for a discrepancy to count. Defaults to 15 minutes.
 	Grace *durationpb.Duration `protobuf:"bytes,2,opt,name=grace,proto3" json:"grace,omitempty"`
@@ -1277,13 +1277,12 @@ type OrderLine struct {
 	RefundedMinor *int64 `protobuf:"varint,5,opt,name=refunded_minor,json=refundedMinor,proto3,oneof" json:"refunded_minor,omitempty"`
 	// The order's benefits. An element without a benefit_key is the total of all benefits.
 	Benefits []*OrderBenefit `protobuf:"bytes,6,rep,name=benefits,proto3" json:"benefits,omitempty"`
-	// True if paid_minor and refunded_minor include what gift cards and store credit have paid. It applies to orders with
-	// a total.
+	// True if paid_minor and refunded_minor include what gift cards and store credit have paid.
 	IncludesWallets bool `protobuf:"varint,7,opt,name=includes_wallets,json=includesWallets,proto3" json:"includes_wallets,omitempty"`
 	// True if the order's state says that all of it was refunded.
 	FullyRefunded bool `protobuf:"varint,8,opt,name=fully_refunded,json=fullyRefunded,proto3" json:"fully_refunded,omitempty"`
 	// True if all goods are back, but not all money is paid out. With fully_refunded, nothing is paid out yet. Without
-	// it, only refunded_minor is. It applies to orders with priced lines.
+	// it, only refunded_minor is.
 	PayoutPending bool `protobuf:"varint,9,opt,name=payout_pending,json=payoutPending,proto3" json:"payout_pending,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1546,8 +1545,10 @@ type ReconcileResponse struct {
 	// a file has both kinds, the former may be overcharges, so compare the file again without may_include_wallets.
 	OnlyWithWallets    uint32 `protobuf:"varint,7,opt,name=only_with_wallets,json=onlyWithWallets,proto3" json:"only_with_wallets,omitempty"`
 	OnlyWithoutWallets uint32 `protobuf:"varint,8,opt,name=only_without_wallets,json=onlyWithoutWallets,proto3" json:"only_without_wallets,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The IDs that were skipped, because they name reservations and no order. The orders field does not count them.
+	Reservations  []string `protobuf:"bytes,9,rep,name=reservations,proto3" json:"reservations,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReconcileResponse) Reset() {
@@ -1634,6 +1635,13 @@ func (x *ReconcileResponse) GetOnlyWithoutWallets() uint32 {
 		return x.OnlyWithoutWallets
 	}
 	return 0
+}
+
+func (x *ReconcileResponse) GetReservations() []string {
+	if x != nil {
+		return x.Reservations
+	}
+	return nil
 }
 
 type LocateRequest struct {
@@ -2086,7 +2094,7 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\x06budget\x18\x04 \x01(\tR\x06budget\x12!\n" +
 	"\famount_minor\x18\x05 \x01(\x03R\vamountMinor\x12\x1a\n" +
 	"\bcurrency\x18\x06 \x01(\tR\bcurrency\x12\x1a\n" +
-	"\bevidence\x18\a \x01(\tR\bevidence\"\xdf\x02\n" +
+	"\bevidence\x18\a \x01(\tR\bevidence\"\x83\x03\n" +
 	"\x11ReconcileResponse\x12;\n" +
 	"\vcutoff_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"cutoffTime\x12\x16\n" +
@@ -2098,7 +2106,8 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"unreadable\x18\x06 \x03(\tR\n" +
 	"unreadable\x12*\n" +
 	"\x11only_with_wallets\x18\a \x01(\rR\x0fonlyWithWallets\x120\n" +
-	"\x14only_without_wallets\x18\b \x01(\rR\x12onlyWithoutWallets\"\xd4\x01\n" +
+	"\x14only_without_wallets\x18\b \x01(\rR\x12onlyWithoutWallets\x12\"\n" +
+	"\freservations\x18\t \x03(\tR\freservations\"\xd4\x01\n" +
 	"\rLocateRequest\x12;\n" +
 	"\x06orders\x18\x01 \x03(\v2\x18.coffer.v1.OrderQuestionB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\x06orders\x12#\n" +
 	"\awallets\x18\x02 \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\awallets\x12\x1e\n" +

@@ -4462,9 +4462,12 @@ class GetCaseResponse(TypedDict):
     #: after refunds. A dispute that only the order knows is no difference. If the file has other amounts than the
     #: order, the case has no repair. If the file has no payment for a cancelled order, wallets return by default.
     #:
-    #: For an order with priced lines, a file's state refunded with a refunded amount of 0 means that the payout is
-    #: still to come. If Coffer has missed that return, there is no repair: call RefundOrder with everything. An
-    #: empty amount means that all the money is back, and so does 0 without priced lines.
+    #: A file's state refunded with a refunded amount of 0 means that the payout is still to come. If Coffer has
+    #: missed that return, there is no repair: call RefundOrder with everything. An empty amount means that all the
+    #: money is back.
+    #:
+    #: The repair of an order is always a call on the whole order. Of the cases of reservations, only LATE_COMMIT
+    #: has one.
     repair: NotRequired[Command]
     repair_text: str
     #: The affected order's reservations and timeline, as returned by ExplainOrder, followed by its payments.
@@ -5016,13 +5019,12 @@ class OrderLine(TypedDict, total=False):
     refunded_minor: int
     #: The order's benefits. An element without a benefit_key is the total of all benefits.
     benefits: List[OrderBenefit]
-    #: True if paid_minor and refunded_minor include what gift cards and store credit have paid. It applies to
-    #: orders with a total.
+    #: True if paid_minor and refunded_minor include what gift cards and store credit have paid.
     includes_wallets: bool
     #: True if the order's state says that all of it was refunded.
     fully_refunded: bool
     #: True if all goods are back, but not all money is paid out. With fully_refunded, nothing is paid out yet.
-    #: Without it, only refunded_minor is. It applies to orders with priced lines.
+    #: Without it, only refunded_minor is.
     payout_pending: bool
 
 
@@ -5057,6 +5059,8 @@ class ReconcileResponse(TypedDict):
     #: may_include_wallets.
     only_with_wallets: int
     only_without_wallets: int
+    #: The IDs that were skipped, because they name reservations and no order. The orders field does not count them.
+    reservations: List[str]
 
 
 class OrderQuestion(TypedDict, total=False):

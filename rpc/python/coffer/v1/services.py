@@ -4518,13 +4518,14 @@ class LedgerService(Service):
     ) -> messages.ReconcileResponse:
         """Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call
         until next_page_token is empty. Each discrepancy opens a case, which closes automatically once the
-        discrepancy is gone.
+        discrepancy is gone. An ID that has only reservations is skipped.
 
         "coffer reconcile" replays each wallet in a call of its own, and writes its cutoff to it unless a report has
         made that time final.
 
-        cutoff_time: The time at which both sides are compared, such as when the order file was exported. Defaults
-        to now. Pass the cutoff_time of the first response in the requests for later pages.
+        cutoff_time: The time of the comparison, such as when the order file was exported. An order that has changed
+        since counts as moving. Defaults to now. Pass the cutoff_time of the first response in the requests for
+        later pages.
 
         grace: How long an order must have been unchanged before the cutoff for a discrepancy to count. Defaults to
         15 minutes.

@@ -115,6 +115,7 @@ type LedgerServiceClient interface {
 	VerifyChain(context.Context, *v1.VerifyChainRequest) (*v1.VerifyChainResponse, error)
 	// Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until
 	// next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone.
+	// An ID that has only reservations is skipped.
 	//
 	// "coffer reconcile" replays each wallet in a call of its own, and writes its cutoff to it unless a report has made
 	// that time final.
@@ -182,6 +183,7 @@ type LedgerServiceHandler interface {
 	VerifyChain(context.Context, *v1.VerifyChainRequest) (*v1.VerifyChainResponse, error)
 	// Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until
 	// next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone.
+	// An ID that has only reservations is skipped.
 	//
 	// "coffer reconcile" replays each wallet in a call of its own, and writes its cutoff to it unless a report has made
 	// that time final.

@@ -330,9 +330,10 @@ export type GetCaseResponse = Message<"coffer.v1.GetCaseResponse"> & {
    * refunds. A dispute that only the order knows is no difference. If the file has other amounts than the order, the
    * case has no repair. If the file has no payment for a cancelled order, wallets return by default.
    *
-   * For an order with priced lines, a file's state refunded with a refunded amount of 0 means that the payout is still
-   * to come. If Coffer has missed that return, there is no repair: call RefundOrder with everything. An empty amount
-   * means that all the money is back, and so does 0 without priced lines.
+   * A file's state refunded with a refunded amount of 0 means that the payout is still to come. If Coffer has missed
+   * that return, there is no repair: call RefundOrder with everything. An empty amount means that all the money is back.
+   *
+   * The repair of an order is always a call on the whole order. Of the cases of reservations, only LATE_COMMIT has one.
    *
    * @generated from field: coffer.v1.Command repair = 3;
    */
