@@ -91,6 +91,9 @@ func (s *Cluster) RaiseFormat(ctx context.Context) (st FormatStatus, err error) 
 		if err != nil {
 			return err
 		}
+		if st.Format < schema.Format11 {
+			tx.Set(s.keys.Meta(schema.MetaRaisedTo11), nil)
+		}
 		st.Format = st.Allowed
 		s.SetFormat(tx, info.Incarnation, st.Format)
 		return nil

@@ -52,12 +52,15 @@ func (m *Migration) steps() []step {
 		// These correct only reports, and the second needs the archive. A missing file must not keep a node from serving.
 		{"holds", schema.OldestFormat, origin.predatesLots, table(schema.TableReservation), m.countHolds},
 		{schema.MigrationOfBooks, schema.OldestFormat, origin.predatesLots, table(schema.TableBucket), m.newRestater().restateBooks},
+
+		{"cases of carts", schema.Format11, origin.predatesOneOrder, table(schema.TableReservation), m.reviewOrders},
+		{"cases of orders", schema.Format11, origin.predatesOneOrder, table(schema.TableOrder), m.reviewOrders},
 	}
 }
 
-// origin is what the metadata says about a store's past. A store that began in format 8 or later needs no step.
+// origin is what the metadata says about a store's past. A store that began in format 11 needs no step.
 type origin struct {
-	beforeFormat5 bool
+	beforeFormat5, beforeFormat11 bool
 	// ordersUnlisted is set if the store had a format below 8, and no leader of an earlier release has listed its orders.
 	ordersUnlisted bool
 	// casesOpened and paymentsIndexed are set if such a leader has done the work of those steps.
@@ -65,21 +68,27 @@ type origin struct {
 }
 
 func (o origin) predatesLots() bool     { return o.beforeFormat5 }
+func (o origin) predatesOneOrder() bool { return o.beforeFormat11 }
 func (o origin) lacksCases() bool       { return o.beforeFormat5 && !o.casesOpened }
 func (o origin) lacksPaymentKeys() bool { return o.ordersUnlisted && !o.paymentsIndexed }
 func (o origin) lacksOrderKeys() bool   { return o.ordersUnlisted }
 
 func (m *Migration) readOrigin(r kv.Reader) (origin, error) {
 	raisedRead := r.Get(m.keys.Meta(schema.MetaRaised))
+	raisedTo11Read := r.Get(m.keys.Meta(schema.MetaRaisedTo11))
 	casesRead := r.Get(m.keys.Meta(schema.MetaCases))
 	paymentsRead := r.Get(m.keys.Meta(schema.MetaCommits))
 	ordersRead := r.Get(m.keys.Meta(schema.MetaPaidOrders))
 
 	_, raised, raisedErr := raisedRead.Wait()
+	_, raisedTo11, raisedTo11Err := raisedTo11Read.Wait()
 	_, casesOpened, casesErr := casesRead.Wait()
 	_, paymentsIndexed, paymentsErr := awaitCursor(paymentsRead)
 	nextOrder, _, ordersErr := awaitCursor(ordersRead)
 
-	o := origin{beforeFormat5: raised, ordersUnlisted: len(nextOrder) > 0, casesOpened: casesOpened, paymentsIndexed: paymentsIndexed}
-	return o, cmp.Or(raisedErr, casesErr, paymentsErr, ordersErr)
+	o := origin{
+		beforeFormat5: raised, beforeFormat11: raisedTo11,
+		ordersUnlisted: len(nextOrder) > 0, casesOpened: casesOpened, paymentsIndexed: paymentsIndexed,
+	}
+	return o, cmp.Or(raisedErr, raisedTo11Err, casesErr, paymentsErr, ordersErr)
 }

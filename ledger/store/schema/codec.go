@@ -298,18 +298,19 @@ func MetaNumber(name string, v []byte) (uint64, error) {
 // Names of the store's metadata rows.
 const (
 	MetaFormat      = "format"
-	MetaIncarnation = "incarnation" // increases each time the store is restored
-	MetaLive        = "live"        // the last incarnation that was not in standby; absent if it was never restored
-	MetaRestored    = "restored"    // the evidence of lost commits, as text, until the store goes live
-	MetaProbe       = "probe"       // a scratch row for measuring the store's latency
-	MetaID          = "id"          // random text that tells the ledger from others; created when first needed
-	MetaPlace       = "place"       // an incarnation, and the identity of the database that has it, as text
-	MetaMove        = "move"        // the store's part in the latest "coffer store copy"
-	MetaRaised      = "raised"      // present if the store had an earlier format than 5
-	MetaRaisedTo8   = "raised to 8" // when the store got format 8, in Unix milliseconds; absent if it began with it
-	MetaCases       = "cases"       // set by a release before 0.10.0 once it had opened the cases of 0.1.0
-	metaMigration   = "migration"   // see Keys.MigrationCursor
-	MetaClock       = "clock"       // milliseconds by which the test clock is ahead; each advance has a row below it, by its key
+	MetaIncarnation = "incarnation"  // increases each time the store is restored
+	MetaLive        = "live"         // the last incarnation that was not in standby; absent if it was never restored
+	MetaRestored    = "restored"     // the evidence of lost commits, as text, until the store goes live
+	MetaProbe       = "probe"        // a scratch row for measuring the store's latency
+	MetaID          = "id"           // random text that tells the ledger from others; created when first needed
+	MetaPlace       = "place"        // an incarnation, and the identity of the database that has it, as text
+	MetaMove        = "move"         // the store's part in the latest "coffer store copy"
+	MetaRaised      = "raised"       // present if the store had an earlier format than 5
+	MetaRaisedTo8   = "raised to 8"  // when the store got format 8, in Unix milliseconds; absent if it began with it
+	MetaRaisedTo11  = "raised to 11" // present if the store had an earlier format than 11
+	MetaCases       = "cases"        // set by a release before 0.10.0 once it had opened the cases of 0.1.0
+	metaMigration   = "migration"    // see Keys.MigrationCursor
+	MetaClock       = "clock"        // milliseconds by which the test clock is ahead; each advance has a row below it, by its key
 )
 
 // MaxIncarnation limits the incarnation number, which is part of keys.
