@@ -17,8 +17,6 @@ type Order struct {
 	Reservations []ledger.Reservation
 	Payments     []payment.Payment
 	Facts        []fact.Row
-	// Carts are the recorded carts of the payments, by payment id.
-	Carts map[string]fact.Cart
 	// History holds the order's revisions and what its payments buy. It may be nil.
 	History *revision.History
 	// Wallets lists the budgets among [Order.MeansOfPayment] that are wallets.
@@ -60,10 +58,7 @@ func (o *Order) MeansOfPayment() (budgets []ledger.BudgetID) {
 }
 
 // RefundedInFull reports whether the order was paid by registered payments and all of them were fully refunded.
-func (o *Order) RefundedInFull() bool {
-	view := fact.View{Payments: payment.Summaries(o.Payments, o.Carts), History: o.History}
-	return view.RefundedInFull()
-}
+func (o *Order) RefundedInFull() bool { return payment.RefundedInFull(o.Payments, o.History) }
 
 // Changed returns the time of the order's last change, or zero if it is empty.
 func (o *Order) Changed() (last time.Time) {

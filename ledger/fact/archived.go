@@ -1,89 +1,98 @@
 package fact
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-// archivedRejection returns a rejection if the fact concerns an archived reservation, and nil otherwise.
-func (p *planner) archivedRejection(f *Row) *ledger.Rejection {
-	for i := range p.view.Reservations {
-		res := &p.view.Reservations[i]
-		if res.Archive == 0 || res.Key.IsCharge() != f.Kind.isCharge() {
-			continue
-		}
+// No command reaches an archived row. A fact about one is applied if the archive has its effect, as for a late duplicate,
+// and otherwise opens a case for the amount that it would have moved.
 
-		named := slices.ContainsFunc(f.Lines, func(l Line) bool { return l.Benefit == res.Key.Benefit })
-		if named || len(f.Lines) == 0 {
-			return res.Archived()
-		}
-	}
-	return nil
+const doneInArchive = "the order is archived and already reflects this fact"
+
+func isStub(res *ledger.Reservation) bool { return res.Archive != 0 }
+
+// gone returns the step of a fact that an archived row keeps from being applied.
+func gone(stub *ledger.Reservation, stake Stake) step {
+	r := stub.Archived()
+	return step{permanent: true, code: r.Code, reason: rejectionText(r) + "; " + r.Advice(), stake: stake}
 }
 
-func (p *planner) isArchived(l Line) bool {
-	res := p.benefits[l.Benefit]
-	return res != nil && res.Archive != 0
-}
-
-// archivedStep decides the archived benefits of a fact, given their rejection.
-func (p *planner) archivedStep(f *Row, r *ledger.Rejection) (step, Stake) {
-	if p.doneInArchive(f) {
-		return step{reason: "the order is archived and already reflects this fact"}, Stake{}
+// planArchived decides a fact about an order, given the stub of one of its benefits.
+func (p *planner) planArchived(f *Row, stub *ledger.Reservation) Verdict {
+	benefits := p.withArchived()
+	if allRead := !slices.ContainsFunc(benefits, isStub); allRead && reflects(benefits, f) {
+		return p.conclude(f, step{reason: doneInArchive})
 	}
 
-	st := step{permanent: true, code: r.Code, reason: rejectionText(r) + "; " + r.Advice()}
-	return st, p.archivedStake(f)
-}
-
-// archivedStake returns the amount that a fact without amounts would have moved if its benefits were not archived.
-func (p *planner) archivedStake(f *Row) (stake Stake) {
-	archive := p.archiveView()
-	for _, l := range archive.Select(f).Lines {
-		a := archive.reservation(l.Benefit).Attempt(l.Attempt)
-		if l.Amount == 0 && tookEffect(a) {
+	var stake Stake
+	for _, res := range benefits {
+		if a := revision.Latest(res); a != nil && !a.Removed() {
 			stake.add(wouldMove(f.Kind, a), a.Leg.Currency)
 		}
 	}
-	return stake
+	return p.conclude(f, gone(stub, stake))
+}
+
+// reflects reports whether benefits that hold nothing are as f would leave them.
+func reflects(benefits revision.Benefits, f *Row) bool {
+	findUndo := func(s *subject) (step, bool) { return s.doneStep(ledger.OpReinstate, f.Ref) }
+
+	switch f.Kind {
+	case PaymentSucceeded:
+		return len(findInAll(f, benefits, (*subject).findCommit)) > 0
+	case RefundCancelled:
+		return len(findInAll(f, benefits, findUndo)) > 0
+	case PaymentFailed, OrderCancelled:
+		return !benefits.AnySpent()
+	default:
+		return true
+	}
+}
+
+// planArchivedCharge decides a fact about a charge, given its stub.
+func (p *planner) planArchivedCharge(f *Row, stub *ledger.Reservation) Verdict {
+	s := chargeOf(f, findRow(p.view.Archived, ledger.ChargeBenefit))
+	if p.chargeStep(s).isDone() {
+		return p.conclude(f, step{reason: doneInArchive})
+	}
+
+	var stake Stake
+	if a := s.attempt; a != nil && a.State.HasLeg() {
+		stake.add(wouldMove(f.Kind, a), a.Leg.Currency)
+	}
+	return p.conclude(f, gone(stub, stake))
 }
 
 // wouldMove returns how much of an attempt that holds nothing a fact of the given kind would spend or return.
 func wouldMove(kind Kind, a *ledger.Attempt) int64 {
-	spent := a.Leg.Committed - a.Leg.Reversed
-
 	switch {
-	case kind == OrderCompleted, kind.isCharge() && a.Delivered():
+	case kind.isCharge() && a.Delivered():
 		return 0
 	case kind == PaymentSucceeded:
 		return a.Returned()
 	case kind == ChargeSucceeded:
-		return a.Leg.Amount - spent
+		return a.Leg.Amount - revision.NetSpent(a)
 	case kind == RefundCancelled:
 		return a.Leg.Reversed
 	default:
-		return spent
+		return revision.NetSpent(a)
 	}
-}
-
-// archiveView returns a view of the order in which the archived rows are the reservations.
-func (p *planner) archiveView() *View {
-	archive := &View{Now: p.view.Now, Facts: p.view.Facts, Reservations: slices.Clone(p.view.Archived), Payments: p.view.Payments}
-	for i := range archive.Reservations {
-		archive.Reservations[i].Archive = 0
-	}
-	return archive
 }
 
 // withArchived returns the order's benefits, with the archived rows that were read in place of their stubs.
 func (p *planner) withArchived() revision.Benefits {
-	benefits, archive := revision.BenefitsOf(p.view.Reservations), p.archiveView()
+	benefits := p.view.benefits()
 	for i, res := range benefits {
-		if res.Archive != 0 {
-			benefits[i] = cmp.Or(archive.reservation(res.Key.Benefit), res)
+		if !isStub(res) {
+			continue
+		}
+
+		if read := findRow(p.view.Archived, res.Key.Benefit); read != nil {
+			benefits[i] = new(*read)
+			benefits[i].Archive = 0
 		}
 	}
 	return benefits
@@ -100,20 +109,4 @@ func stakeOf(problem *revision.Problem) (stake Stake) {
 		}
 	}
 	return stake
-}
-
-// doneInArchive reports whether the archived rows already contain the fact's effect, as they do for a duplicate that
-// arrives after its order was archived. It returns false if some archived row was not read.
-func (p *planner) doneInArchive(f *Row) bool {
-	archive := p.archiveView()
-	unread := func(r ledger.Reservation) bool { return r.Archive != 0 && archive.reservation(r.Key.Benefit) == nil }
-	if slices.ContainsFunc(p.view.Reservations, unread) {
-		return false
-	}
-
-	v := newPlanner(archive).plan(f)
-	applied := v.State == Applied && len(v.Send) == 0
-
-	// A fact about a charge can be applied without any effect: the failure of a delivered job changes nothing.
-	return applied && (len(v.Effects) > 0 || f.Kind.isCharge())
 }

@@ -46,7 +46,7 @@ func (p *planner) planArchivedRefund(f *Row) Verdict {
 		return v
 	}
 
-	unread := slices.ContainsFunc(benefits, func(res *ledger.Reservation) bool { return res.Archive != 0 })
+	unread := slices.ContainsFunc(benefits, isStub)
 	stake, moves := archivedRefundStake(f, benefits)
 	mayMove := !f.isPayout() && (moves || unread)
 
@@ -78,7 +78,7 @@ func (p *planner) isArchivedMoney(f *Row) bool {
 	if len(p.view.Reservations) == 0 || slices.ContainsFunc(p.view.Reservations, isStored) {
 		return false
 	}
-	return f.givesBack() || len(f.Lines) == 0 && p.mayUndoPayout(f, p.withArchived())
+	return f.givesBack() || p.mayUndoPayout(f, p.withArchived())
 }
 
 // mayUndoPayout reports whether f undoes a payout, or a refund of which nothing is known.

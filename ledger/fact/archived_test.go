@@ -34,7 +34,7 @@ func TestStakeOfAnArchivedBenefit(t *testing.T) {
 	key := ledger.OrderKey{Tenant: "t1", Order: "o", Benefit: "coupon"}
 	paid := ledger.Attempt{Number: 1, State: ledger.StateCommitted, CommitSeq: 2, Leg: ledger.Leg{Committed: 200, Currency: "BRL"}}
 	history := &revision.History{Accepted: 2, Decided: 2, Revisions: []revision.Revision{
-		{Number: 2, Costs: []revision.Cost{{Benefit: "coupon", Attempt: 1, Amount: 1100, State: revision.Short}}},
+		priced(2, revision.Cost{Benefit: "coupon", Attempt: 1, Amount: 1100, State: revision.Short}),
 	}}
 	history.Payments = []revision.Payment{
 		{ID: "p", Revision: 2, Outcome: revision.Succeeded, Bound: true, Tracked: true, Settled: true, Bought: true},
@@ -46,5 +46,39 @@ func TestStakeOfAnArchivedBenefit(t *testing.T) {
 	})[0]
 	if got.State != Exception || got.Stake != (Stake{Amount: 900, Currency: "BRL"}) {
 		t.Errorf("got %+v, want an exception over 900", got)
+	}
+}
+
+// A fact about an order that is archived as a whole is applied only if the archive has its effect.
+func TestFactsOfAnArchivedOrder(t *testing.T) {
+	t.Parallel()
+	paid := ledger.Attempt{
+		Number: 1, State: ledger.StateCommitted, CommitSeq: 2, Leg: ledger.Leg{Amount: 30, Committed: 30, Currency: "BRL"},
+		Receipts: []ledger.Receipt{{Op: ledger.OpCommit, ID: "p"}},
+	}
+	expired := ledger.Attempt{Number: 1, State: ledger.StateExpired, Leg: ledger.Leg{Amount: 30, Lapsed: 30, Currency: "BRL"}}
+
+	for name, tc := range map[string]struct {
+		attempt ledger.Attempt
+		fact    Fact
+		want    State
+		stake   int64
+	}{
+		"the payment again":       {paid, says(PaymentSucceeded, "p"), Applied, 0},
+		"another payment":         {paid, says(PaymentSucceeded, "q"), Exception, 0},
+		"a late payment":          {expired, says(PaymentSucceeded, "p"), Exception, 30},
+		"paid, and cancelled":     {paid, says(OrderCancelled, ""), Exception, 30},
+		"paid, and completed":     {paid, says(OrderCompleted, ""), Applied, 0},
+		"expired, and cancelled":  {expired, says(OrderCancelled, ""), Applied, 0},
+		"the payment fails after": {paid, says(PaymentFailed, "p"), Exception, 30},
+	} {
+		v := heldView(tc.fact, false)
+		key := v.Reservations[0].Key
+		v.Reservations[0] = ledger.Reservation{Key: key, Archive: 1}
+		v.Archived = []ledger.Reservation{{Key: key, Archive: 1, Attempts: []ledger.Attempt{tc.attempt}}}
+
+		if got := Plan(v)[0]; got.State != tc.want || got.Stake.Amount != tc.stake || len(got.Send) != 0 {
+			t.Errorf("%s: %+v, want %s over %d", name, got, tc.want, tc.stake)
+		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-// A fact about a payment, without lines, is a message to the history of its order (see package revision). The order does
+// A fact about a payment is a message to the history of its order (see package revision). The order does
 // the work. The fact only reports the outcome, and becomes an exception if the payment has a problem.
 
 // paymentOutcomes maps the kinds of facts about a payment to what they say.
@@ -47,7 +47,7 @@ func OfPaidCommit(tenant, order, payment string, number uint64) Fact {
 	}.Normalize()
 }
 
-// binding returns the binding of the payment that a fact is about, or nil if the rules for single benefits apply to it.
+// binding returns the binding of the payment that a fact is about, or nil if the order has none.
 func (v *View) binding(f *Fact) *revision.Payment {
 	if v.History == nil || len(v.History.Payments) == 0 {
 		return nil
@@ -64,91 +64,63 @@ func (v *View) binding(f *Fact) *revision.Payment {
 	return nil
 }
 
-// standing returns the standing of the order, without its archived benefits.
-func (v *View) standing() revision.Standing {
-	return v.History.Standing(revision.BenefitsOf(v.Reservations))
-}
-
-// Bound reports whether the order's history decides the effect of a fact, and whether its payment has bought anything.
-func (v *View) Bound(f *Fact) (bound, bought bool) {
-	p := v.binding(f)
-	if p == nil {
-		return false, false
-	}
-
-	// A commit with a date relies on no payment, so a collection that fails has bought nothing.
-	isCollection := !p.Bought && v.History.IsBoughtOnCredit(p.Revision)
-	return true, v.History.Payments.Commits(p) && !isCollection
-}
-
-// bought returns the attempts that a payment has paid for.
-func (v *View) bought(p *revision.Payment) (lines []Line) {
-	r := v.History.Revisions.Find(p.Revision)
-	if r == nil || !p.Bought {
-		return nil
-	}
-	benefits := revision.BenefitsOf(v.Reservations)
-	for i := range r.Costs {
-		if a := benefits.Attempt(&r.Costs[i]); a != nil && r.Costs[i].State != revision.Open {
-			lines = append(lines, Line{Benefit: r.Costs[i].Benefit, Attempt: a.Number})
-		}
-	}
-	return lines
-}
-
 // planBound decides a fact about a payment that is bound to a revision.
 func (p *planner) planBound(f *Row, binding *revision.Payment) Verdict {
-	v := Verdict{ID: f.ID, Version: f.Version, State: Applied}
-
-	var steps []lineStep // a decline has none, because the holds stay for the next try
 	switch f.Kind {
 	case PaymentSucceeded:
-		steps, v.Stake = p.successSteps(f, binding)
+		return p.conclude(f, p.successSteps(f, binding)...)
 	case PaymentFailed:
-		steps = p.failureSteps(f, binding)
+		return p.conclude(f, p.failureSteps(f, binding)...)
+	default: // after a decline, the holds stay for the next try
+		return p.conclude(f)
 	}
-	return p.conclude(f, v, steps)
 }
 
 // failureSteps returns the releases that a failure has led to, or its contradiction of a purchase.
-func (p *planner) failureSteps(f *Row, binding *revision.Payment) (steps []lineStep) {
-	if binding.Bought && f.reportsContradiction() {
+func (p *planner) failureSteps(f *Row, binding *revision.Payment) []step {
+	// A registered payment opens its own case.
+	if binding.Bought && f.Ref != "" && f.Source != SourcePayment {
 		reason := fmt.Sprintf("revision %d was paid for by payment %.40q, which is now reported as failed", binding.Revision, f.Ref)
-		return []lineStep{{step: step{permanent: true, reason: reason}}}
+		return []step{{permanent: true, reason: reason}}
+	}
+	return findInAll(f, p.view.benefits(), (*subject).findRelease)
+}
+
+// successSteps returns the commits that a success has led to, and its problem.
+func (p *planner) successSteps(f *Row, binding *revision.Payment) (steps []step) {
+	if problem := p.view.standing().Problems().OfPayment(binding); problem != nil {
+		st := p.reportOnce(f, binding, problem)
+		if st.permanent {
+			st.stake = stakeOf(p.view.History.Standing(p.withArchived()).Problems().OfPayment(binding))
+		}
+		steps = append(steps, st)
 	}
 
-	for _, l := range p.view.selectLatest(f).Lines {
-		st, _ := findRelease(p.subject(f, l))
-		steps = append(steps, lineStep{l.Benefit, st})
+	for _, s := range p.view.bought(f, binding) {
+		st, found := s.findCommit()
+		if found && s.attempt.State.HoldsMoney() && p.wasCancelled(s.attempt) {
+			st.wait = true
+			st.reason = s.name() + " was paid for after its order had been cancelled: it needs a refund"
+		}
+		steps = append(steps, st)
 	}
 	return steps
 }
 
-// successSteps returns the commits that a success has led to, and its problem.
-func (p *planner) successSteps(f *Row, binding *revision.Payment) (steps []lineStep, stake Stake) {
-	if problem := p.view.standing().Problems().OfPayment(binding); problem != nil {
-		st := p.reportOnce(f, binding, problem)
-		if st.permanent {
-			stake = stakeOf(p.view.History.Standing(p.withArchived()).Problems().OfPayment(binding))
-		}
-		steps = append(steps, lineStep{step: st})
+// bought returns the attempts that the payment of f has paid for.
+func (v *View) bought(f *Row, p *revision.Payment) (subjects []*subject) {
+	r := v.History.Revisions.Find(p.Revision)
+	if r == nil || !p.Bought {
+		return nil
 	}
 
-	for _, l := range p.view.bought(binding) {
-		s := p.subject(f, l)
-		st, found := s.findCommit()
-		if found {
-			st = s.unlessCancelled(st)
+	benefits := v.benefits()
+	for cost := range r.EachCost() {
+		if a := benefits.Attempt(cost); a != nil && cost.State != revision.Open {
+			subjects = append(subjects, subjectOf(f, cost.Benefit, a))
 		}
-
-		// The only command here is the reversal of a zero-cost benefit.
-		if st.send != nil && p.view.refusal(st.send) != nil {
-			st.send = nil
-			st.wait = true
-		}
-		steps = append(steps, lineStep{l.Benefit, st})
 	}
-	return steps, stake
+	return subjects
 }
 
 // reportOnce returns the step by which f reports a payment's problem, or refers to the fact that does.
@@ -198,7 +170,10 @@ func (p *planner) firstReport(binding *revision.Payment) (first *Row) {
 
 // Missing returns what the payment of a fact has bought and the ledger has not spent.
 func (v *View) Missing(f *Fact) []revision.Missing {
-	if f.Kind == OrderUnbalanced && v.History.Started() {
+	if !v.History.IsOrder() {
+		return nil
+	}
+	if f.Kind == OrderUnbalanced {
 		_, missing := v.standing().Problems().Missing()
 		return missing
 	}

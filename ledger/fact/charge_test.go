@@ -11,7 +11,7 @@ import (
 // chargeView returns a view of a charge with one attempt and one fact of each kind, both for attempt 1.
 func chargeView(st ledger.State, receipts ...ledger.Receipt) *View {
 	wallet := ledger.BudgetID{Tenant: "t", Key: "w"}
-	v := &View{Now: t0, Budgets: map[ledger.BudgetID]*ledger.Budget{wallet: {ID: wallet, Kind: ledger.KindWallet}}}
+	v := &View{Now: t0}
 	for _, k := range []Kind{ChargeFailed, ChargeSucceeded} {
 		v.Facts = append(v.Facts, Row{Fact: says(k, ""), State: Pending, Version: 1, Deadline: t0.Add(time.Hour)})
 	}
@@ -87,7 +87,7 @@ func TestJobFactsTogether(t *testing.T) {
 func TestOrderFactsLeaveJobsAlone(t *testing.T) {
 	for k := PaymentSucceeded; k.Valid(); k++ {
 		if k.isCharge() || k == RefundSucceeded {
-			continue // a charge fact, or one that requires lines
+			continue // a charge fact, or one that requires an amount
 		}
 		if k == PaymentReversed || k == OrderUnbalanced || k.AwaitsDate() {
 			continue // the whole order decides it, and leaves charges out of its benefits

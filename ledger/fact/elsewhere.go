@@ -72,7 +72,7 @@ func (v *View) hasSuccess(f *Fact) bool {
 	return p != nil && p.Outcome == revision.Succeeded
 }
 
-// hasCommit reports whether a single benefit was committed under a payment's ID.
+// hasCommit reports whether a reservation was committed under a payment's ID.
 func (v *View) hasCommit(payment string) bool {
 	commits := func(rc ledger.Receipt) bool { return rc.Op == ledger.OpCommit && rc.ID == payment && !rc.Void }
 

@@ -9,9 +9,7 @@ import (
 
 // Bounds of facts.
 const (
-	// MaxLines is the maximum number of lines per fact. It ensures that a fact and its effects fit in one store value.
-	// It is also the maximum number of reservations that a plan reads: if an order has more, a fact that concerns the
-	// unread ones moves to state EXCEPTION.
+	// MaxLines is the maximum number of reservations that a plan reads, and of the lines of a stored fact.
 	MaxLines = 128
 	// MaxPerOrder is the maximum number of facts per order.
 	MaxPerOrder = 256
@@ -61,19 +59,23 @@ func (k Kind) Valid() bool { return k > 0 && int(k) < len(kindNames) }
 // isCharge reports whether facts of this kind concern a wallet charge.
 func (k Kind) isCharge() bool { return k == ChargeSucceeded || k == ChargeFailed }
 
+// needsReference reports whether facts of this kind must name their refund or reversal.
+func (k Kind) needsReference() bool {
+	return k == RefundSucceeded || k == RefundCancelled || k == PaymentReversed
+}
+
 // ID identifies a fact.
 type ID struct{ Tenant, Source, Event string }
 
 // String returns "source/event", without the tenant.
 func (id ID) String() string { return id.Source + "/" + id.Event }
 
-// Line is a benefit that a fact concerns.
+// Line is a benefit with an amount. Only facts and registered refunds that were stored before format 11 have lines.
 type Line struct {
 	Benefit string
 	// Attempt defaults to the fact's attempt.
 	Attempt uint32
-	// Amount is in minor units. It is required for a refund, optional for a payment (0 means the whole hold), and not
-	// allowed otherwise.
+	// Amount is in minor units, or 0 if none was stated.
 	Amount int64
 }
 
@@ -88,13 +90,13 @@ type Fact struct {
 	Order string
 	// Ref is the payment or refund ID. It is required for a refund.
 	Ref string
-	// Attempt is the attempt of the charge, or the default attempt of the benefits; 0 means 1.
+	// Attempt is the attempt of the charge; 0 means 1.
 	Attempt uint32
 	// Revision is the revision of the order that a payment is for, or 0 if the fact does not say.
 	Revision uint64
-	// Lines lists the benefits; empty means all of the order's. It must be empty for a charge.
+	// Lines must be empty in a new fact; see [Fact.CheckNew].
 	Lines []Line
-	// Currency, if set, must match every affected reservation.
+	// Currency, if set, must match that of the payment or charge.
 	Currency    string
 	Correlation string
 	// By is the user who submitted the fact, if known.

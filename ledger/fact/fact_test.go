@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
+	"github.com/coffer-ledger/coffer/ledger/internal/basket"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
 var t0 = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -15,21 +18,18 @@ func says(k Kind, ref string, lines ...Line) Fact {
 	return Fact{ID: ID{Tenant: "t", Source: "shop", Event: k.String() + ref}, Kind: k, Order: "o", Ref: ref, Lines: lines}.Normalize()
 }
 
-// Every kind has a rule, and every rule has an action for every state.
+// priced returns a revision with one line of 100.
+func priced(number uint64, costs ...revision.Cost) revision.Revision {
+	line := basket.Table{Payers: []basket.Payer{{}}, Lines: []basket.Line{{ID: "shoes", Quantity: 1, Shares: []int64{100}}}}
+	return revision.Revision{Number: number, Costs: costs, Price: &account.Price{Total: 100, Currency: "BRL"}, Basket: &revision.Basket{Table: line}}
+}
+
+// Every kind has a rank, and every transient code exists.
 func TestTableIsComplete(t *testing.T) {
 	for k := PaymentSucceeded; k.Valid(); k++ {
-		r, ok := rules[k]
-		if !ok || r.rank == 0 || r.findEffect == nil {
-			t.Errorf("%s has no complete row", k)
+		if ranks[k] == 0 {
+			t.Errorf("%s has no rank", k)
 		}
-		for st := ledger.StateNone; st.Valid(); st++ {
-			if r.on[st] == nil {
-				t.Errorf("%s says nothing about %s", k, st)
-			}
-		}
-	}
-	if len(rules) != len(kindNames)-1 {
-		t.Errorf("%d rows for %d kinds", len(rules), len(kindNames)-1)
 	}
 	for c := range transientCodes {
 		if c.Info().Next == "" {
@@ -47,21 +47,18 @@ func TestTableOfJobs(t *testing.T) {
 	}
 	letters := map[ledger.Op]string{ledger.OpRelease: "r", ledger.OpRefund: "f", ledger.OpReclaimCharge: "d"}
 	for _, tc := range []struct {
-		kind       Kind
-		latePolicy ledger.LateCommit
-		want       string
+		kind Kind
+		want string
 	}{
-		{ChargeSucceeded, ledger.LateReclaim, "w w d d d d d x x x"},
-		{ChargeSucceeded, ledger.LateReject, "w w d d d d d x x x"},
-		{ChargeFailed, ledger.LateReject, "w r f f a a a a a a"},
+		{ChargeSucceeded, "w w d d d d d x x x"},
+		{ChargeFailed, "w r f f a a a a a a"},
 	} {
 		var got []string
 		for _, st := range states {
 			f := says(tc.kind, "ref")
-			v := View{Now: t0, Facts: []Row{{Fact: f, State: Pending, Version: 1, Deadline: t0.Add(time.Hour)}}, Budgets: map[ledger.BudgetID]*ledger.Budget{}}
+			v := View{Now: t0, Facts: []Row{{Fact: f, State: Pending, Version: 1, Deadline: t0.Add(time.Hour)}}}
 			if st != ledger.StateNone {
 				id := ledger.BudgetID{Tenant: "t", Key: "k"}
-				v.Budgets[id] = &ledger.Budget{ID: id, Policy: ledger.Policy{LateCommit: tc.latePolicy}}
 				v.Reservations = []ledger.Reservation{{
 					Key:      ledger.ChargeKey("t", "o"),
 					Attempts: []ledger.Attempt{{Number: 1, State: st, Leg: ledger.Leg{Bucket: ledger.BucketID{Budget: id}, Currency: "BRL", Committed: 30}}},
@@ -87,7 +84,7 @@ func TestTableOfJobs(t *testing.T) {
 			}
 		}
 		if s := strings.Join(got, " "); s != tc.want {
-			t.Errorf("%s with late_commit %s:\n got %s\nwant %s", tc.kind, tc.latePolicy, s, tc.want)
+			t.Errorf("%s:\n got %s\nwant %s", tc.kind, s, tc.want)
 		}
 	}
 }
@@ -97,31 +94,20 @@ func TestBounds(t *testing.T) {
 		f     Fact
 		field string
 	}{
-		"no source":      {Fact{ID: ID{Tenant: "t", Event: "e"}}, "source"},
-		"long source":    {Fact{ID: ID{Tenant: "t", Source: strings.Repeat("s", 124), Event: "e"}}, "source"},
-		"no event":       {Fact{ID: ID{Tenant: "t", Source: "s"}}, "event_id"},
-		"no kind":        {Fact{ID: ID{"t", "s", "e"}, Order: "o"}, "kind"},
-		"no order":       {Fact{ID: ID{"t", "s", "e"}, Kind: PaymentFailed}, "order_id"},
-		"no refund id":   {says(RefundCancelled, ""), "reference_id"},
-		"no lines":       {says(RefundSucceeded, "r"), "lines"},
-		"no amount":      {says(RefundSucceeded, "r", Line{Benefit: "b"}), "lines[0].amount_minor"},
-		"negative":       {says(PaymentSucceeded, "p", Line{Benefit: "b", Amount: -1}), "lines[0].amount_minor"},
-		"amount":         {says(OrderCancelled, "", Line{Benefit: "b", Amount: 1}), "lines[0].amount_minor"},
-		"lines of a job": {says(ChargeFailed, "", Line{Benefit: "b"}), "lines"},
-		"a job's line":   {says(OrderCancelled, "", Line{Benefit: ledger.ChargeBenefit}), "lines[0].benefit_key"},
-		"twice":          {says(PaymentFailed, "", Line{Benefit: "b"}, Line{Benefit: "b", Attempt: 1}), "lines[1].benefit_key"},
-		"attempt":        {says(PaymentFailed, "", Line{Benefit: "b", Attempt: 17}), "lines[0].attempt"},
-		"currency":       {Fact{ID: ID{"t", "s", "e"}, Kind: PaymentFailed, Order: "o", Currency: "BR"}, "currency"},
-		"too many":       {says(PaymentFailed, "", make([]Line, MaxLines+1)...), "lines"},
+		"no source":    {Fact{ID: ID{Tenant: "t", Event: "e"}}, "source"},
+		"long source":  {Fact{ID: ID{Tenant: "t", Source: strings.Repeat("s", 124), Event: "e"}}, "source"},
+		"no event":     {Fact{ID: ID{Tenant: "t", Source: "s"}}, "event_id"},
+		"no kind":      {Fact{ID: ID{"t", "s", "e"}, Order: "o"}, "kind"},
+		"no order":     {Fact{ID: ID{"t", "s", "e"}, Kind: PaymentFailed}, "order_id"},
+		"no refund id": {says(RefundCancelled, ""), "reference_id"},
+		"no amount":    {says(RefundSucceeded, "r"), "amount_minor"},
+		"attempt":      {Fact{ID: ID{"t", "s", "e"}, Kind: ChargeFailed, Order: "o", Attempt: 17}, "attempt"},
+		"currency":     {Fact{ID: ID{"t", "s", "e"}, Kind: PaymentFailed, Order: "o", Currency: "BR"}, "currency"},
 	} {
 		f := tc.f.Normalize()
 		if r := f.Validate(); r == nil || r.Code != ledger.InvalidArgument || r.Field != tc.field || r.Limit == "" && tc.field != "currency" {
 			t.Errorf("%s: %v", name, r)
 		}
-	}
-	good := says(RefundSucceeded, "r", Line{Benefit: "b", Amount: 1}, Line{Benefit: "b", Attempt: 2, Amount: 1})
-	if r := good.Validate(); r != nil || good.Lines[0].Attempt != 1 {
-		t.Errorf("%v %+v", r, good)
 	}
 }
 

@@ -32,7 +32,7 @@ func OfGap(tenant, order string, h *revision.History) Fact {
 func (p *planner) planGap(f *Row) Verdict {
 	v := Verdict{ID: f.ID, Version: f.Version, State: Exception}
 	h := p.view.History
-	if !h.Started() || p.view.More { // the order cannot be judged any more, so a person must
+	if !h.IsOrder() || p.view.More { // the order cannot be judged any more, so a person must
 		v.Code, v.Reason, v.Stake = f.Code, f.Reason, f.Stake
 		return v
 	}
@@ -45,8 +45,6 @@ func (p *planner) planGap(f *Row) Verdict {
 	}
 
 	v.Code, v.Reason = gapCodes[gap.Verdict], ledger.Truncate("order "+excerpt(f.Order)+": "+standing.DescribeGap(), maxReasonText)
-	if standing.HasTotal() {
-		v.Stake.add(gap.Size(), standing.Account.Price.Currency)
-	}
+	v.Stake.add(gap.Size(), standing.Account.Price.Currency)
 	return v
 }

@@ -33,12 +33,10 @@ func (v *View) orderRefund(f *Fact) *revision.Refund {
 
 // planOrderRefund keeps f open for as long as its problem lasts.
 func (p *planner) planOrderRefund(f *Row, r *revision.Refund) Verdict {
-	v := Verdict{ID: f.ID, Version: f.Version, State: Applied}
-
 	problem := p.view.standing().Problems().OfRefund(r)
 	superseded := OfOrderRefund(f.Tenant, f.Order, r).ID != f.ID // a later problem has its own fact
 	if !problem.NeedsCase() || superseded {
-		return v
+		return p.conclude(f)
 	}
 
 	resume := ledger.ResumeOrder(f.Tenant, f.Order)
@@ -51,8 +49,8 @@ func (p *planner) planOrderRefund(f *Row, r *revision.Refund) Verdict {
 		st.code = ""
 	}
 
-	v.Stake = stakeOf(p.view.History.Standing(p.withArchived()).Problems().OfRefund(r))
-	return p.conclude(f, v, []lineStep{{step: st}})
+	st.stake = stakeOf(p.view.History.Standing(p.withArchived()).Problems().OfRefund(r))
+	return p.conclude(f, st)
 }
 
 // planUndo has the order undo the RefundOrder that f cancels. The order itself reports what it cannot take back.
@@ -70,5 +68,5 @@ func (p *planner) planUndo(f *Row, r *revision.Refund) Verdict {
 	default:
 		st = step{send: undo}
 	}
-	return p.conclude(f, Verdict{ID: f.ID, Version: f.Version, State: Applied}, []lineStep{{step: st}})
+	return p.conclude(f, st)
 }

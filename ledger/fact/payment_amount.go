@@ -2,7 +2,6 @@ package fact
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 )
@@ -31,18 +30,18 @@ func (f *Fact) validatePayment() *ledger.Rejection {
 		return invalid("wallets", "unset", "return or keep", "is required for "+f.Kind.String())
 	case !reversal && f.Wallets != 0:
 		return notValid("wallets")
-	case reversal && len(f.Lines) > 0:
-		return notValid("lines")
 	case f.givesBack():
-		return f.validateCommand()
+		return f.refundCommand().Validate()
+	case f.Kind == RefundSucceeded:
+		return ledger.Required("amount_minor", "the money that has gone back", "send the fact again with payment_id and amount_minor")
 	case f.Payment != "":
 		return invalid("payment_id", "given", "none", "requires a reversal, or a refund with amount_minor")
 	case f.Amount == nil:
 		return nil
 	case f.Kind != PaymentSucceeded:
 		return notValid("amount_minor")
-	case f.Ref == "" || len(f.Lines) > 0:
-		return invalid("amount_minor", fmt.Sprint(*f.Amount), "none", "requires reference_id, and cannot be combined with lines")
+	case f.Ref == "":
+		return invalid("amount_minor", fmt.Sprint(*f.Amount), "none", "requires reference_id")
 	}
 
 	commit := f.orderCommand(ledger.OpCommitOrder)
@@ -50,24 +49,9 @@ func (f *Fact) validatePayment() *ledger.Rejection {
 	return commit.Validate()
 }
 
-func (f *Fact) validateCommand() *ledger.Rejection {
-	if slices.ContainsFunc(f.Lines, func(l Line) bool { return l.Attempt > 1 }) {
-		return invalid("attempt", "given", "none", "cannot be combined with amount_minor")
-	}
-	return f.refundCommand().Validate()
-}
-
 // givesBack reports whether the fact says what a payment gives back.
 func (f *Fact) givesBack() bool {
 	return f.Kind == PaymentReversed || f.Kind == RefundSucceeded && f.Amount != nil
-}
-
-// orderCommand returns a command on the fact's whole order, under its reference.
-func (f *Fact) orderCommand(op ledger.Op) *ledger.Command {
-	return &ledger.Command{
-		Op: op, Key: ledger.OrderKey{Tenant: f.Tenant, Order: f.Order}, ID: f.Ref,
-		Correlation: f.Correlation, By: ledger.Caller{Person: f.By, Resent: f.Resent}, Order: &ledger.OrderCommand{},
-	}
 }
 
 // refundCommand returns the command of a fact that gives back.
@@ -75,10 +59,6 @@ func (f *Fact) refundCommand() *ledger.Command {
 	reversal := f.Kind == PaymentReversed
 	request := &ledger.RefundRequest{
 		Payment: f.Payment, PaymentAmount: f.Amount, Reversal: reversal, Everything: reversal, KeepWallets: f.Wallets == WalletsKeep,
-		Amounts: map[string]int64{},
-	}
-	for _, l := range f.Lines {
-		request.Amounts[l.Benefit] = l.Amount
 	}
 
 	c := f.orderCommand(ledger.OpRefundOrder)
@@ -103,7 +83,7 @@ func (p *planner) planGivingBack(f *Row) Verdict {
 	default:
 		st = step{send: c}
 	}
-	return p.conclude(f, Verdict{ID: f.ID, Version: f.Version, State: Applied}, []lineStep{{step: st}})
+	return p.conclude(f, st)
 }
 
 func (p *planner) inOtherCurrency(f *Row) bool {

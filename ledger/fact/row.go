@@ -47,6 +47,21 @@ type Effect struct {
 	Outcome ledger.Outcome
 }
 
+// Stake is the amount at stake in an operator's decision, in minor units.
+type Stake struct {
+	Amount   int64
+	Currency string
+}
+
+// add adds amount to the stake. It ignores an amount that is not positive, or whose currency differs from the stake's.
+func (s *Stake) add(amount int64, currency string) {
+	sameCurrency := s.Currency == "" || s.Currency == currency
+	if amount > 0 && sameCurrency {
+		s.Amount += amount
+		s.Currency = currency
+	}
+}
+
 // Row is a stored fact with its processing state.
 type Row struct {
 	Fact
@@ -64,8 +79,7 @@ type Row struct {
 	// Tries counts the plans that left the fact pending.
 	Tries   uint32
 	Effects []Effect
-	// Stake is the amount that an operator must review. It is set if the cart changed while the payment was in
-	// progress, or if the order is archived.
+	// Stake is the amount that an operator must review, if it is known.
 	Stake Stake
 	// Resolution is the operator's reason for resolving the fact.
 	Resolution string

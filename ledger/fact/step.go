@@ -7,86 +7,19 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
-	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// step is the decision for one line of a fact: send a command, wait, or fail permanently. If send is nil and both wait
-// and permanent are false, the line is done.
+// step is one decision about a fact: send a command, wait, or fail permanently. It is done if it is none of these.
 type step struct {
 	send            *ledger.Command
 	wait, permanent bool
 	code            ledger.Code
 	reason          string
 	effects         []Effect
+	stake           Stake
 }
 
-// step decides one line. It looks for an existing effect first, and otherwise runs the action for the attempt's
-// state.
-func (p *planner) step(s *subject, r *rule) step {
-	if s.refunded {
-		r = &fullyRefundedRule
-	}
-
-	st, found := r.findEffect(s)
-	if !found {
-		st = p.act(s, r)
-	}
-	if st.send == nil {
-		return st
-	}
-
-	if s.currencyDiffers() {
-		reason := fmt.Sprintf("%s is in %s, but the fact is in %s", s.name(), s.currency(), s.fact.Currency)
-		return step{permanent: true, code: ledger.CurrencyMismatch, reason: reason}
-	}
-	return p.unlessRefused(s, st)
-}
-
-// act decides a line that has had no effect yet.
-func (p *planner) act(s *subject, r *rule) step {
-	switch {
-	case s.attempt == nil:
-		return r.on[ledger.StateNone](s)
-	case s.fact.Kind == PaymentSucceeded && s.reclaimed() > 0:
-		return matchReclaim(s)
-	case s.repaired > 0:
-		return matchRepair(s)
-	case p.paidWithoutEdit(s):
-		const format = "%s: %s was already committed, and this payment does not cover the later edit"
-		return step{reason: fmt.Sprintf(format, s.name(), s.money(s.attempt.Leg.Committed))}
-	default:
-		return r.on[s.attempt.State](s)
-	}
-}
-
-// unlessRefused returns st, unless the ledger has already rejected its command. It then falls back to another command
-// if there is one, and otherwise reports the rejection.
-func (p *planner) unlessRefused(s *subject, st step) step {
-	rej := p.view.refusal(st.send)
-	if rej == nil {
-		return st
-	}
-
-	switch {
-	case rej.Code == ledger.RefundExceedsCommit && s.cancelled:
-		// A cancelled refund need not wait until it fits.
-		st.send = s.void(ledger.OpReverse)
-		rej = p.view.refusal(st.send)
-
-	case rej.Code == ledger.OverCommitRefused && s.fact.Kind == PaymentSucceeded:
-		// Commit as much as possible. The next plan sees the different amount and moves the fact to state EXCEPTION.
-		st.send.Amount = s.attempt.Leg.Held + s.attempt.Returned()
-		if st.send.Amount > 0 {
-			rej = p.view.refusal(st.send)
-		}
-	}
-	if rej == nil {
-		return st
-	}
-
-	text := money.Reword(rejectionText(rej), s.currency())
-	return refusedStep(rej.Code, fmt.Sprintf("%s: %s was refused: %s", s.name(), st.send.Op, text))
-}
+func (st step) isDone() bool { return st.send == nil && !st.wait && !st.permanent }
 
 // refusedStep returns the step that follows a rejection with the given code.
 func refusedStep(code ledger.Code, reason string) step {
@@ -98,30 +31,27 @@ func problemStep(problem *revision.Problem) step {
 	return step{wait: problem.Waits, permanent: !problem.Waits, code: problem.Code, reason: problem.Reason}
 }
 
-// lineStep is the step of one benefit, or of the whole fact if benefit is empty.
-type lineStep struct {
-	benefit string
-	step
-}
+// conclude returns the verdict that the steps of a fact add up to.
+func (p *planner) conclude(f *Row, steps ...step) Verdict {
+	v := Verdict{ID: f.ID, Version: f.Version, State: Applied}
 
-// conclude completes the verdict v on a fact from the steps of its lines.
-func (p *planner) conclude(f *Row, v Verdict, steps []lineStep) Verdict {
 	var wait, permanent, done []step
 	for _, st := range steps {
 		switch {
 		case st.send != nil:
-			p.enqueue(&v, st.benefit, st.send)
+			p.enqueue(&v, st.send)
 		case st.permanent:
-			permanent = append(permanent, st.step)
+			permanent = append(permanent, st)
 		case st.wait:
-			wait = append(wait, st.step)
+			wait = append(wait, st)
 		default:
-			done = append(done, st.step)
+			done = append(done, st)
 		}
 		v.Effects = append(v.Effects, st.effects...)
+		v.Stake.add(st.stake.Amount, st.stake.Currency)
 	}
 
-	// A fact is applied only once all its lines are, so the worst line decides.
+	// A fact is applied only once all its steps are done, so the worst step decides.
 	switch {
 	case len(permanent) > 0:
 		v.State = Exception
@@ -143,15 +73,15 @@ func (p *planner) conclude(f *Row, v Verdict, steps []lineStep) Verdict {
 	return v
 }
 
-// enqueue adds a command to v. A plan sends only one for each benefit, because the next depends on its result. The empty
-// benefit stands for the whole order.
-func (p *planner) enqueue(v *Verdict, benefit string, c *ledger.Command) {
-	if p.busy[benefit] {
+// enqueue adds a command to v. A plan sends only one for the order and one for the charge, because the next depends on its
+// result.
+func (p *planner) enqueue(v *Verdict, c *ledger.Command) {
+	if p.busy[c.Key.Benefit] {
 		v.Blocked = true
 		return
 	}
 
-	p.busy[benefit] = true
+	p.busy[c.Key.Benefit] = true
 	v.Send = append(v.Send, *c)
 }
 

@@ -47,7 +47,7 @@ func (f *Fact) Validate() *ledger.Rejection {
 		return r
 	}
 	if f.Attempt > ledger.MaxAttempts {
-		return attemptOutOfRange("attempt", f.Attempt)
+		return invalid("attempt", fmt.Sprint(f.Attempt), fmt.Sprintf("1 to %d", ledger.MaxAttempts), "is out of range")
 	}
 	if f.Currency != "" {
 		if r := ledger.CheckUnit("currency", f.Currency); r != nil {
@@ -55,19 +55,20 @@ func (f *Fact) Validate() *ledger.Rejection {
 		}
 	}
 
-	rule := rules[f.Kind]
 	checkRef := ledger.CheckOptionalID
-	if rule.ref {
+	if f.Kind.needsReference() {
 		checkRef = ledger.CheckID
 	}
 	if r := checkRef("reference_id", f.Ref); r != nil {
 		return r
 	}
 
-	if r := f.validateRevision(); r != nil {
-		return r
+	// Such a fact is either the duplicate of a stored one, or fails CheckNew.
+	if len(f.Lines) > 0 {
+		return nil
 	}
-	if r := f.validateLines(&rule); r != nil {
+
+	if r := f.validateRevision(); r != nil {
 		return r
 	}
 	return f.validatePayment()
@@ -78,65 +79,12 @@ func (f *Fact) validateRevision() *ledger.Rejection {
 	_, aboutPayment := paymentOutcomes[f.Kind]
 	value := fmt.Sprint(f.Revision)
 	switch {
-	case f.Kind == PaymentDeclined && len(f.Lines) > 0:
-		return invalid("lines", fmt.Sprint(len(f.Lines)), "none", "is not valid for "+f.Kind.String())
 	case f.Revision == 0:
 		return nil
 	case f.Revision > math.MaxInt64:
 		return invalid("revision", value, "0 to 9223372036854775807", "is out of range")
 	case !aboutPayment:
 		return invalid("revision", value, "0", "is not valid for "+f.Kind.String())
-	case len(f.Lines) > 0:
-		return invalid("revision", value, "either a revision or lines", "cannot be combined with lines")
 	}
 	return nil
-}
-
-func (f *Fact) validateLines(rule *rule) *ledger.Rejection {
-	switch n := len(f.Lines); {
-	case n > MaxLines:
-		return invalid("lines", fmt.Sprint(n), fmt.Sprintf("0 to %d", MaxLines), "exceeds the maximum count")
-	case n > 0 && f.Kind.isCharge():
-		return invalid("lines", fmt.Sprint(n), "none for a job", "is not valid for "+f.Kind.String())
-	case n == 0 && rule.amount == amountRequired && f.Amount == nil:
-		return invalid("lines", "0", "the benefits that the refund is for, each with its amount", "is below the minimum count")
-	}
-
-	seen := map[Line]bool{}
-	for i, l := range f.Lines {
-		prefix := fmt.Sprintf("lines[%d].", i)
-		if r := f.validateLine(prefix, l, rule); r != nil {
-			return r
-		}
-
-		if seen[l.key()] {
-			return invalid(prefix+"benefit_key", fmt.Sprintf("%.40q", l.Benefit), "one line for each benefit and attempt", "is repeated")
-		}
-		seen[l.key()] = true
-	}
-	return nil
-}
-
-// validateLine checks one line. prefix starts the names of its fields.
-func (f *Fact) validateLine(prefix string, l Line, rule *rule) *ledger.Rejection {
-	if r := ledger.CheckID(prefix+"benefit_key", l.Benefit); r != nil {
-		return r
-	}
-
-	switch {
-	case l.Benefit == ledger.ChargeBenefit:
-		message := "is reserved for jobs, which " + f.Kind.String() + " does not apply to"
-		return invalid(prefix+"benefit_key", excerpt(l.Benefit), "another key", message)
-	case l.Attempt > ledger.MaxAttempts:
-		return attemptOutOfRange(prefix+"attempt", l.Attempt)
-	case l.Amount < 0, l.Amount == 0 && rule.amount == amountRequired:
-		return invalid(prefix+"amount_minor", fmt.Sprint(l.Amount), "1 to 9223372036854775807 minor units", "must be positive")
-	case l.Amount != 0 && rule.amount == amountNone:
-		return invalid(prefix+"amount_minor", fmt.Sprint(l.Amount), "0", "is not valid for "+f.Kind.String())
-	}
-	return nil
-}
-
-func attemptOutOfRange(field string, v uint32) *ledger.Rejection {
-	return invalid(field, fmt.Sprint(v), fmt.Sprintf("1 to %d", ledger.MaxAttempts), "is out of range")
 }

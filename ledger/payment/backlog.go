@@ -77,6 +77,9 @@ func (backlog *Backlog) Add(p *Payment, n Notice) (changed bool, rej *ledger.Rej
 	if known, conflict := backlog.has(n); known {
 		return false, conflict
 	}
+	if n.Return != nil && len(n.Return.Lines) > 0 {
+		return false, n.Return.refuseLines()
+	}
 
 	if p != nil {
 		backlog.Order, backlog.Currency = p.Order, p.Currency

@@ -2,8 +2,9 @@
 // imports ledger, ledger/casefile, ledger/fact and ledger/money.
 //
 // Coffer does not charge cards. A merchant registers each payment that it sends to a channel and reports the
-// response. Further reports come from status queries, statements and operators. A settled payment produces facts,
-// which commit or release the order's benefits. A timeout makes a payment UNKNOWN, never FAILED.
+// response. Further reports come from status queries, statements and operators. The order's history
+// learns each result, and commits or releases the revision. A settled payment also produces a fact, which opens a case if the
+// order cannot follow, or if the ID has only reservations. A timeout makes a payment UNKNOWN, never FAILED.
 //
 // The tables show the effect of a report on a payment and on a refund. Each row is a current state and each column a
 // reported result. A cell holds the new state, or one of these:
@@ -39,7 +40,7 @@
 //	succeeded   opens a case if the amount differs; after a failure it is applied only if the
 //	            channel's late_success setting or an operator accepts it
 //
-// If a refund fails after it had succeeded, the benefit amounts that it refunded are spent again, and the money can be
+// If a refund fails after it had succeeded, the order undoes its refund of the same ID, and the money can be
 // refunded under a new ID. The status of a succeeded payment reflects its refunds: REFUNDING, REFUND_UNKNOWN, REFUNDED,
 // or REVOKED after a chargeback.
 //

@@ -45,17 +45,32 @@ func (p *Payment) Facts() []fact.Fact {
 	return out
 }
 
-// Undos returns a fact for each refund that fails with the change to next, if a RefundOrder has the same ID.
-func (v *View) Undos(next *Payment) (facts []fact.Fact) {
+// RefundFacts returns the facts of the refunds whose result changes with next, beyond those of [Payment.Facts].
+func (v *View) RefundFacts(next *Payment) (facts []fact.Fact) {
+	add := func(kind fact.Kind, r *Refund, suffix string) {
+		facts = append(facts, fact.Fact{
+			ID: next.factID(r.ID, fmt.Sprint(suffix, next.Version)), Kind: kind, Order: next.Order, Ref: r.ID, Correlation: next.Correlation,
+		}.Normalize())
+	}
+
 	old := v.Find(next.ID)
 	for i := range next.Refunds {
-		r := &next.Refunds[i]
-		failedBefore := old != nil && i < len(old.Refunds) && old.Refunds[i].Failed()
-		if r.Failed() && !failedBefore && v.History.Refund(r.ID) != nil {
-			facts = append(facts, fact.Fact{
-				ID: next.factID(r.ID, fmt.Sprint("undo-", next.Version)), Kind: fact.RefundCancelled,
-				Order: next.Order, Ref: r.ID, Correlation: next.Correlation,
-			}.Normalize())
+		r, before := &next.Refunds[i], &Refund{}
+		if old != nil && i < len(old.Refunds) {
+			before = &old.Refunds[i]
+		}
+
+		fails := r.Failed() && !before.Failed()
+		succeeds := r.State == Succeeded && before.State != Succeeded
+
+		// No verdict shows that the money for reservations has gone back, so only a case does.
+		needsCase := v.Reservations && len(r.Lines) == 0
+
+		switch {
+		case succeeds && needsCase:
+			add(fact.RefundSucceeded, r, "refund-")
+		case fails && (v.History.Refund(r.ID) != nil || r.Undone && needsCase):
+			add(fact.RefundCancelled, r, "undo-")
 		}
 	}
 	return facts

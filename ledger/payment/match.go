@@ -151,7 +151,7 @@ func (v *View) matchDebit(p *Payment, amount int64, report *Report) {
 
 // addPlaceholder adds a refund for a debit that the merchant has not reported.
 func (v *View) addPlaceholder(p *Payment, amount int64, report *Report) {
-	if !p.hasRoom(0) {
+	if !p.hasRoom() {
 		p.recordUnapplied(v.Now, amount, Report{
 			Refund: placeholderPrefix + "excess", Result: ResultSucceeded, Source: ByStatement, Ref: report.Ref, Text: refundsFull,
 		})

@@ -17,7 +17,7 @@ const (
 	// MaxParts is the maximum number of parts in a split payment.
 	MaxParts = 16
 	// MaxRefunds is the maximum number of refunds per payment, excluding chargebacks. MaxRefundLines is the maximum
-	// number of benefits per refund or chargeback.
+	// number of lines of a stored refund.
 	MaxRefunds     = 16
 	MaxRefundLines = 16
 	// MaxReports is the number of distinct reports kept per payment.
@@ -32,7 +32,7 @@ type Request struct {
 	// ID is the merchant's reference. It is sent to the channel with every try and used in status queries.
 	ID    string
 	Order string
-	// Attempt is the attempt of the order's benefits that the payment is for; 0 means 1.
+	// Attempt selects no benefit, and is only compared in a retry; 0 means 1.
 	Attempt uint32
 	// Revision is the revision of the order that the payment buys. In a request, 0 means the current one.
 	Revision uint64
@@ -79,7 +79,7 @@ type Refund struct {
 	Amount int64
 	// Taken is set for a chargeback.
 	Taken bool
-	// Lines lists the benefits, with their amounts, that are refunded together with the money.
+	// Lines lists the benefits that a refund from before store format 11 was to return. Its result opens a case.
 	Lines []fact.Line
 	// Undone is set if the refund failed after it had succeeded.
 	Undone bool
@@ -268,6 +268,9 @@ func (p *Payment) RefundedAmount() (sum int64) {
 	}
 	return sum
 }
+
+// isRefunded reports whether the payment has succeeded, and all of it has gone back.
+func (p *Payment) isRefunded() bool { return p.State == Succeeded && p.RefundedAmount() >= p.Amount }
 
 // Holds reports whether the payment keeps the order's holds from expiring. It does so while it is in flight or unknown.
 func (p *Payment) Holds() bool { return p.State.open() }

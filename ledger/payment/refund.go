@@ -16,7 +16,7 @@ type Return struct {
 	Amount int64
 	// Taken is set for a chargeback, which the channel has already executed.
 	Taken bool
-	// Lines lists the benefits, with their amounts, to refund together with the money.
+	// Lines must be empty in a new request; see [Payment.CheckNew].
 	Lines []fact.Line
 }
 
@@ -25,23 +25,36 @@ func (r *Return) validate(attempt uint32) *ledger.Rejection {
 	if rej := ledger.CheckID("refund_id", r.ID); rej != nil {
 		return rej
 	}
-	if len(r.Lines) > MaxRefundLines {
-		return invalid("lines", fmt.Sprint(len(r.Lines)), fmt.Sprintf("up to %d", MaxRefundLines), "exceeds the maximum count")
-	}
 	if r.Amount < 0 {
 		return invalid("amount_minor", fmt.Sprint(r.Amount), "a positive amount, or 0 for the full remainder", "is negative")
 	}
 	if r.Taken && r.Amount > ledger.MaxSum {
 		return invalid("amount_minor", fmt.Sprint(r.Amount), fmt.Sprintf("up to %d minor units", int64(ledger.MaxSum)), "is out of range")
 	}
+
+	r.Lines = fact.Fact{Attempt: attempt, Lines: r.Lines}.Normalize().Lines
+	return nil
+}
+
+// CheckNew rejects a caller's request that lists benefits, unless it repeats a refund of p.
+func (p *Payment) CheckNew(r *Return) *ledger.Rejection {
+	if p.refund(r.ID) != nil {
+		return nil
+	}
+	return r.refuseLines()
+}
+
+func (r *Return) refuseLines() *ledger.Rejection {
 	if len(r.Lines) == 0 {
 		return nil
 	}
-	probe := fact.Fact{ // validate the fact that the refund will produce
-		ID: fact.ID{Tenant: "t", Source: "s", Event: "e"}, Kind: fact.RefundSucceeded, Order: "o", Ref: r.ID, Attempt: attempt, Lines: r.Lines,
-	}.Normalize()
-	r.Lines = probe.Lines
-	return probe.Validate()
+
+	rej := invalid("lines", fmt.Sprint(len(r.Lines)), "none", "cannot be given, because the refund of a payment moves only money")
+	rej.Instead = "report the goods with RefundOrder (coffer order return), and send this refund without lines"
+	if r.Taken {
+		rej.Instead = "send this chargeback without lines, and return the benefits with ReversePayment (coffer order reverse-payment)"
+	}
+	return rej
 }
 
 // Refund starts a refund or records a chargeback. A refund's outcome arrives later, through Report. While the refund is
@@ -59,7 +72,7 @@ func (v *View) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 		return Change{Payment: *p, Replayed: true}, nil
 	}
 
-	// The benefits know a refund only by its ID, so that must be unique across the order's payments.
+	// The order knows a refund only by its ID, so that must be unique across the order's payments.
 	for i := range v.All {
 		if v.All[i].refund(r.ID) != nil {
 			return Change{}, Conflict(r.ID, "payment_id")
@@ -75,9 +88,7 @@ func (v *View) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 	next.Version++
 
 	// One event counts once, also if a statement has reported it first.
-	placeholder := next.placeholderFor(&r)
-	linesFit := p.countLines()+len(r.Lines) <= maxLines
-	if placeholder != nil && linesFit {
+	if placeholder := next.placeholderFor(&r); placeholder != nil {
 		placeholder.ID = r.ID
 		placeholder.Taken = r.Taken
 		placeholder.Lines = r.Lines
@@ -110,7 +121,7 @@ func (p *Payment) checkRefund(r *Return) *ledger.Rejection {
 			refunds++
 		}
 	}
-	if refunds >= MaxRefunds || !p.hasRoom(len(r.Lines)) {
+	if refunds >= MaxRefunds || !p.hasRoom() {
 		return &ledger.Rejection{
 			Code: ledger.PaymentLimit, Field: "payment_id", Value: excerpt(p.ID),
 			Limit: fmt.Sprintf("%d refunds of a payment", MaxRefunds), Message: "has the maximum number of refunds",
@@ -133,7 +144,7 @@ func (v *View) chargeback(p *Payment, next Payment, r Return) Change {
 	// else the payment's full amount.
 	r.Amount = cmp.Or(r.Amount, p.Unrefunded(), max(0, p.Amount-p.RefundedAmount()), p.Amount)
 
-	if !p.hasRoom(len(r.Lines)) {
+	if !p.hasRoom() {
 		repeated := p.hasReport(func(o Report) bool { return o.Refund == r.ID && o.Text == refundsFull })
 		if repeated {
 			return Change{Payment: *p, Replayed: true}
@@ -150,23 +161,8 @@ func (v *View) chargeback(p *Payment, next Payment, r Return) Change {
 	return Change{Payment: next, Why: "the money was refunded"}
 }
 
-const (
-	// maxLines bounds the total number of lines in a payment's refunds and chargebacks, so that the payment fits in one
-	// store value.
-	maxLines = (MaxRefunds + 4) * MaxRefundLines
-	// refundsFull is the text of the report that records a chargeback for which the payment has no room.
-	refundsFull = "the payment has no room for another chargeback"
-)
+// refundsFull is the text of the report that records a chargeback for which the payment has no room.
+const refundsFull = "the payment has no room for another chargeback"
 
-// countLines returns the total number of lines in the payment's refunds and chargebacks.
-func (p *Payment) countLines() (n int) {
-	for i := range p.Refunds {
-		n += len(p.Refunds[i].Lines)
-	}
-	return n
-}
-
-// hasRoom reports whether the row can hold another refund with the given number of lines.
-func (p *Payment) hasRoom(lines int) bool {
-	return len(p.Refunds) < MaxRefunds+MaxBooked && p.countLines()+lines <= maxLines
-}
+// hasRoom reports whether the row can hold another refund.
+func (p *Payment) hasRoom() bool { return len(p.Refunds) < MaxRefunds+MaxBooked }

@@ -64,6 +64,13 @@ func (v *View) Start(r Request) (Change, *ledger.Rejection) {
 	if cur := v.Find(r.ID); cur != nil {
 		return v.restart(cur, r)
 	}
+	if v.Reservations {
+		return Change{}, &ledger.Rejection{
+			Code: ledger.IllegalState, Field: "order_id", Value: excerpt(r.Order),
+			Message: "has reservations, and no order with priced lines, so it takes no payment",
+			Instead: "hold the order with its lines or its total under a new ID, or commit the reservations yourself once they are paid",
+		}
+	}
 	if len(v.All) >= MaxPerOrder {
 		return Change{}, &ledger.Rejection{
 			Code: ledger.PaymentLimit, Field: "order_id", Value: excerpt(r.Order),
@@ -142,5 +149,15 @@ func (v *View) checkBeside(r *Request, p *Payment) *ledger.Rejection {
 			Code: ledger.PaymentUnknown, State: p.State.String(),
 			Message: fmt.Sprintf("payment %s of the same part may still succeed", excerpt(p.ID)),
 		}
+	}
+}
+
+// OnlyOfOrder returns the rejection of a call for registered payments that names the payment of a CommitOrder or a fact.
+func OnlyOfOrder(id, order string) *ledger.Rejection {
+	return &ledger.Rejection{
+		Code: ledger.PaymentIllegalState, Field: "payment_id", Value: excerpt(id),
+		Message: "is not registered, and only order " + excerpt(order) + " knows it",
+		Instead: "tell the order: a refund with RefundOrder (coffer order payout), " +
+			"and a chargeback or a late failure with ReversePayment (coffer order reverse-payment)",
 	}
 }

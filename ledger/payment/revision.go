@@ -50,7 +50,7 @@ func (v *View) restart(cur *Payment, r Request) (Change, *ledger.Rejection) {
 		return Change{}, revision.Stale(r.Revision, fmt.Sprint("at least ", cur.Revision), "is older than the revision of the payment")
 	}
 
-	movable := cur.State.undecided() && v.History.Payment(cur.ID) != nil
+	movable := cur.State.undecided() && v.History.Payment(cur.ID) != nil && !v.Reservations
 	moves := movable && r.Revision > cur.Revision
 
 	next := cur.clone()
@@ -96,7 +96,7 @@ func (v *View) checkRepeat(p *Payment, r *Request) *ledger.Rejection {
 	}
 
 	rej := Conflict(r.ID, fields...)
-	if p.State == Created && v.History != nil {
+	if p.State == Created && v.History != nil && !v.Reservations {
 		rej.Instead = "to change the amount, hold the order again and name that revision"
 	}
 	return rej
@@ -116,7 +116,7 @@ func (p *Payment) Message() revision.Message {
 		m.Outcome = revision.InFlight
 	case p.State == Succeeded:
 		m.Outcome = revision.Succeeded
-		m.Refunded = p.outcome() == fact.Refunded
+		m.Refunded = p.isRefunded()
 	default:
 		m.Outcome = revision.Failed
 		m.Cause.Failure = fact.CommandID(p.factID("", "failed"))

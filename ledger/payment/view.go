@@ -14,8 +14,11 @@ type View struct {
 	All []Payment
 	// Channel is the channel of the payment being decided.
 	Channel Channel
-	// History holds the order's revisions and what its payments buy. It may be nil, which leaves the rules for single benefits.
+	// History holds the order's revisions and what its payments buy. It may be nil.
 	History *revision.History
+	// Reservations is set if the ID has reservations in place of an order. Its payments are from before store format 11, and
+	// each of their results opens a case.
+	Reservations bool
 }
 
 // Change is the result of a decision.
@@ -48,4 +51,16 @@ func (v *View) Find(id string) *Payment {
 func (v *View) With(p *Payment) []Payment {
 	all := slices.DeleteFunc(slices.Clone(v.All), func(o Payment) bool { return o.ID == p.ID })
 	return append(all, *p)
+}
+
+// RefundedInFull reports whether an order was paid only by registered payments, and all of them were fully refunded.
+func RefundedInFull(all []Payment, h *revision.History) bool {
+	stands := func(p Payment) bool { return p.State == Succeeded && !p.isRefunded() }
+	refunded := func(p Payment) bool { return p.isRefunded() }
+	unregistered := func(id string) bool {
+		return !slices.ContainsFunc(all, func(p Payment) bool { return p.ID == id })
+	}
+
+	allRefunded := slices.ContainsFunc(all, refunded) && !slices.ContainsFunc(all, stands)
+	return allRefunded && !slices.ContainsFunc(h.Funding().Buyers(), unregistered)
 }

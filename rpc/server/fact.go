@@ -41,10 +41,6 @@ func factIDOf(ctx context.Context, m interface {
 }
 
 func (s *factService) SubmitFacts(ctx context.Context, m *cofferv1.SubmitFactsRequest) (*cofferv1.SubmitFactsResponse, error) {
-	if r := checkAmounts(ctx, m); r != nil {
-		return nil, r
-	}
-
 	facts := make([]fact.Fact, len(m.GetFacts()))
 	for i, f := range m.GetFacts() {
 		facts[i] = convert.NewFactOf(tenantOf(ctx), f)

@@ -151,18 +151,6 @@ func checkAmounts(ctx context.Context, m proto.Message) *ledger.Rejection {
 		if isZero(m.AmountMinor) {
 			return ledger.ZeroIsNotAll("all that is left of the payment")
 		}
-
-	// A parcel's share of a gift card's 50 is 0. Its payment must not spend all 50.
-	case *cofferv1.SubmitFactsRequest:
-		statesZero := func(l *cofferv1.FactLine) bool { return isZero(l.AmountMinor) }
-		for i, f := range m.GetFacts() {
-			field := firstOf(fmt.Sprintf("facts[%d].lines", i), f.GetLines(), ".amount_minor", statesZero)
-			if field != "" && f.GetKind() == cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED {
-				r := ledger.ZeroIsNotAll("the whole hold")
-				r.Field, r.Instead = field, "leave the line out, or only its amount if you mean the whole hold"
-				return r
-			}
-		}
 	}
 	return nil
 }

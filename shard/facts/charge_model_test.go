@@ -257,3 +257,9 @@ func (w *naiveWallet) compare(rt *rapid.T, b *bench, seen map[string]int) {
 		rt.Fatalf("the wallet is %+v, the model says %+v", got, want)
 	}
 }
+
+type naiveFact struct {
+	fact.Fact
+	state    fact.State
+	received time.Time
+}

@@ -18,8 +18,7 @@ func TestCrashAnywhere(t *testing.T) {
 	for at := range 12 {
 		b := newBench(t, DefaultConfig())
 		b.budget(1000, ledger.Policy{})
-		b.must(reserve("o", "coupon", 100))
-		b.must(reserve("o", "voucher", 50))
+		b.must(hold("o", 100))
 		commits := 0
 		crashed := func() embedded.Fault {
 			if commits++; commits > at {
@@ -28,20 +27,19 @@ func TestCrashAnywhere(t *testing.T) {
 			return embedded.Fault{}
 		}
 		b.st.OnCommit(crashed)
-		facts := []fact.Fact{makeFact(fact.PaymentSucceeded, "o", "p1"), makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 40))}
+		facts := []fact.Fact{paid("o", "p1", 400), reversed("o", "r1")}
 		_, _ = b.Submit(ctx, facts)
 		b.st.OnCommit(nil)
 		b.submit(facts...) // at-least-once delivery: the source resends
 		if err := b.Settle(ctx, "t", "o"); err != nil {
 			t.Fatal(err)
 		}
-		for _, f := range facts {
-			if row := b.wantState(f, fact.Applied, ""); len(row.Effects) == 0 {
-				t.Errorf("crash after %d commits: %s has no effect", at, f.Kind)
-			}
+		if row := b.wantState(facts[0], fact.Applied, ""); len(row.Effects) != 1 {
+			t.Errorf("crash after %d commits: the payment has the effects %+v", at, row.Effects)
 		}
-		b.money(890, 0, 150, 40)
-		if es := b.entries(); es[ledger.EntryCommit] != 2 || es[ledger.EntryReverse] != 1 {
+		b.wantState(facts[1], fact.Applied, "")
+		b.money(1000, 0, 100, 100)
+		if es := b.entries(); es[ledger.EntryCommit] != 1 || es[ledger.EntryReverse] != 1 {
 			t.Errorf("crash after %d commits: entries %v", at, es)
 		}
 		b.st.Audit()
@@ -66,9 +64,9 @@ func TestUnknownOutcomes(t *testing.T) {
 	} {
 		b := newBench(t, DefaultConfig())
 		b.budget(1000, ledger.Policy{})
-		b.must(reserve("o", "coupon", 100))
+		b.must(hold("o", 100))
 		b.st.NextCommits(fates...)
-		f := makeFact(fact.PaymentSucceeded, "o", "p1")
+		f := paid("o", "p1", 400)
 		if got := b.submit(f)[0]; got.State != fact.Applied || got.Replayed {
 			t.Errorf("%v: %+v", fates, got)
 		}
@@ -80,7 +78,7 @@ func TestUnknownOutcomes(t *testing.T) {
 	// A commit times out and is applied later. The fact stays pending until the next pass finds the effect.
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
-	b.must(reserve("o", "coupon", 100))
+	b.must(hold("o", 100))
 	release, done := make(chan struct{}), make(chan struct{})
 	n := 0
 	late := func() embedded.Fault {
@@ -90,8 +88,8 @@ func TestUnknownOutcomes(t *testing.T) {
 		return embedded.Fault{Kind: embedded.FaultTimeoutLate, Release: release, Landed: func(_ kv.Stamp, _ error) { close(done) }}
 	}
 	b.st.OnCommit(late)
-	f := makeFact(fact.PaymentSucceeded, "o", "p1")
-	if got := b.submit(f)[0]; got.State != fact.Pending || got.Code != ledger.OutcomeUnknown {
+	f := paid("o", "p1", 400)
+	if got := b.submit(f)[0]; got.State != fact.Pending || got.Code != ledger.OrderPending {
 		t.Errorf("while nothing is known: %s %s", got.State, got.Reason)
 	}
 	close(release)
@@ -113,10 +111,9 @@ func TestManyAtOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.must(reserve("o", "coupon", 100))
+	b.must(hold("o", 100))
 	facts := []fact.Fact{
-		makeFact(fact.PaymentSucceeded, "o", "p1"), makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 60)),
-		makeFact(fact.RefundCancelled, "o", "r1", line("coupon", 0)), makeFact(fact.RefundSucceeded, "o", "r2", line("coupon", 30)),
+		paid("o", "p1", 400), paidOut("o", "r1", 60), makeFact(fact.RefundCancelled, "o", "r1"), reversed("o", "r2"),
 	}
 	var wg sync.WaitGroup
 	for i := range 40 {
@@ -135,8 +132,8 @@ func TestManyAtOnce(t *testing.T) {
 	for _, f := range facts {
 		b.wantState(f, fact.Applied, "")
 	}
-	b.money(99930, 0, 100, 30)
-	if es := b.entries(); es[ledger.EntryCommit] != 1 || es[ledger.EntryReverse] != 2 || es[ledger.EntryReinstate] != 1 {
+	b.money(100000, 0, 100, 100)
+	if es := b.entries(); es[ledger.EntryCommit] != 1 || es[ledger.EntryReverse] != 1 {
 		t.Errorf("entries %v", es)
 	}
 	b.st.Audit()

@@ -83,6 +83,14 @@ func reserve(order, benefit string, amount int64) ledger.Command {
 	return ledger.Command{Op: ledger.OpReserve, Key: key(order, benefit), Budget: spring, Amount: amount, Currency: "BRL", TTL: 15 * time.Minute}
 }
 
+// hold returns revision 1 of an order of 500, with a coupon of the given amount.
+func hold(order string, coupon int64) ledger.Command {
+	return ledger.Command{Op: ledger.OpHoldOrder, Key: key(order, ""), TTL: 15 * time.Minute, Order: &ledger.OrderCommand{
+		Revision: 1, Total: new(int64(500)), Currency: "BRL", Lines: []ledger.PricedLine{{ID: "shoes", Quantity: 1, Price: 500}},
+		Benefits: []ledger.CartBenefit{{Key: "coupon", Budget: spring, Amount: coupon, Currency: "BRL"}},
+	}}
+}
+
 // job returns a command for a charge.
 func job(op ledger.Op, id string, amount int64) ledger.Command {
 	c := ledger.Command{Op: op, Key: ledger.ChargeKey("t", id), Amount: amount}
@@ -96,11 +104,30 @@ func job(op ledger.Op, id string, amount int64) ledger.Command {
 }
 
 // makeFact returns a fact whose event ID defaults to its kind and reference.
-func makeFact(k fact.Kind, order, ref string, lines ...fact.Line) fact.Fact {
-	return fact.Fact{ID: fact.ID{Tenant: "t", Source: "shop", Event: order + " " + k.String() + " " + ref}, Kind: k, Order: order, Ref: ref, Lines: lines}
+func makeFact(k fact.Kind, order, ref string) fact.Fact {
+	return fact.Fact{ID: fact.ID{Tenant: "t", Source: "shop", Event: order + " " + k.String() + " " + ref}, Kind: k, Order: order, Ref: ref}
 }
 
-func line(benefit string, amount int64) fact.Line { return fact.Line{Benefit: benefit, Amount: amount} }
+// paid returns the success of a payment for revision 1.
+func paid(order, payment string, amount int64) fact.Fact {
+	f := makeFact(fact.PaymentSucceeded, order, payment)
+	f.Revision, f.Amount, f.Currency = 1, &amount, "BRL"
+	return f
+}
+
+// reversed returns the chargeback of all of the payment p1.
+func reversed(order, id string) fact.Fact {
+	f := makeFact(fact.PaymentReversed, order, id)
+	f.Payment, f.Wallets = "p1", fact.WalletsReturn
+	return f
+}
+
+// paidOut returns a refund of a part of the payment p1.
+func paidOut(order, id string, amount int64) fact.Fact {
+	f := makeFact(fact.RefundSucceeded, order, id)
+	f.Payment, f.Amount, f.Currency = "p1", &amount, "BRL"
+	return f
+}
 
 // submit submits facts that must be accepted.
 func (b *bench) submit(facts ...fact.Fact) []facts.Submitted {

@@ -27,7 +27,7 @@ type Store interface {
 	// UseSchedule sets the schedule of the facts that the store creates itself.
 	UseSchedule(sch fact.Schedule)
 	SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Schedule) ([]factstore.Submitted, error)
-	// OrderFacts reads an order's facts together with the reservations, payments and budgets that fact.Plan needs.
+	// OrderFacts reads an order's facts together with the reservations and the history that fact.Plan needs.
 	OrderFacts(ctx context.Context, tenant, order string) (*fact.View, error)
 	// MarkFacts stores the verdicts of fact.Plan. It returns 0 if the facts were already up to date.
 	MarkFacts(ctx context.Context, order string, verdicts []fact.Verdict, sch fact.Schedule) (int, error)
@@ -70,8 +70,8 @@ func (c Config) schedule() fact.Schedule {
 }
 
 const (
-	// maxRounds is the maximum number of planning rounds per pass over an order. Each round sends at least one
-	// command for each benefit that needs one. Remaining work is left to the next pass.
+	// maxRounds is the maximum number of planning rounds per pass over an order. Each round sends one command
+	// for the order. Remaining work is left to the next pass.
 	maxRounds = 32
 	// settleConcurrency is the number of orders that one Submit settles concurrently.
 	settleConcurrency = 16

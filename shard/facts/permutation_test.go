@@ -37,7 +37,7 @@ func TestEveryPermutation(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	cfg := DefaultConfig()
-	coupon := reserve("o", "coupon", 100)
+	coupon := hold("o", 100)
 	for _, tc := range []struct {
 		name  string
 		facts []fact.Fact
@@ -45,42 +45,24 @@ func TestEveryPermutation(t *testing.T) {
 		want  ledger.Balances // expected if no fact ends as an exception
 		clean int             // permutations without exception
 	}{
-		{"refund undone", []fact.Fact{
-			makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 0)),
-			makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 100)),
-			makeFact(fact.RefundCancelled, "o", "r1", line("coupon", 0)),
+		{"dispute won", []fact.Fact{
+			paid("o", "p1", 400), reversed("o", "r1"), makeFact(fact.RefundCancelled, "o", "r1"),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, 24},
-		{"two refunds, one undone", []fact.Fact{
-			makeFact(fact.PaymentSucceeded, "o", "p1"),
-			makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 60)),
-			makeFact(fact.RefundSucceeded, "o", "r2", line("coupon", 100)),
-			makeFact(fact.RefundCancelled, "o", "r1", line("coupon", 0)),
+		{"two reversals, one undone", []fact.Fact{
+			paid("o", "p1", 400), reversed("o", "r1"), reversed("o", "r2"), makeFact(fact.RefundCancelled, "o", "r1"),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 1000, Committed: 100, Reversed: 100}, 120},
-		{"cancelled and refunded", []fact.Fact{
-			makeFact(fact.PaymentSucceeded, "o", "p1"),
-			makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 100)),
-			makeFact(fact.OrderCancelled, "o", ""),
+		{"cancelled and charged back", []fact.Fact{
+			paid("o", "p1", 400), reversed("o", "r1"), makeFact(fact.OrderCancelled, "o", ""),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 1000, Committed: 100, Reversed: 100}, 24},
 		{"all", []fact.Fact{
-			makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 0)),
-			makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 100)),
-			makeFact(fact.RefundCancelled, "o", "r1", line("coupon", 0)),
-			makeFact(fact.OrderCancelled, "o", "", line("coupon", 0)),
+			paid("o", "p1", 400), reversed("o", "r1"), makeFact(fact.RefundCancelled, "o", "r1"), makeFact(fact.OrderCancelled, "o", ""),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, -1},
 		{"first payment failed", []fact.Fact{
-			makeFact(fact.PaymentFailed, "o", "p1"),
-			makeFact(fact.PaymentSucceeded, "o", "p2"),
+			makeFact(fact.PaymentFailed, "o", "p1"), paid("o", "p2", 400),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, 6},
 		{"paid in two parts and completed", []fact.Fact{
-			makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 40)),
-			makeFact(fact.PaymentSucceeded, "o", "p2", line("coupon", 60)),
-			makeFact(fact.OrderCompleted, "o", ""),
+			paid("o", "p1", 150), paid("o", "p2", 250), makeFact(fact.OrderCompleted, "o", ""),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, 24},
-		{"paid in part, cancelled and refunded", []fact.Fact{
-			makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 40)),
-			makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 40)),
-			makeFact(fact.OrderCancelled, "o", ""),
-		}, coupon, ledger.Balances{Funded: 1000, Available: 1000, Committed: 40, Reversed: 40}, 24},
 		{"job failed, then succeeded", []fact.Fact{
 			makeFact(fact.ChargeFailed, "job", "1"), makeFact(fact.ChargeFailed, "job", "2"), makeFact(fact.ChargeSucceeded, "job", ""),
 		}, job(ledger.OpCharge, "job", 100), ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, 24},
@@ -92,6 +74,11 @@ func TestEveryPermutation(t *testing.T) {
 			if len(tc.facts) > testengine.Size(4, 3) {
 				t.Skip("has 120 permutations")
 			}
+			budget := tc.opens.Budget
+			if tc.opens.Op == ledger.OpHoldOrder {
+				budget = spring
+			}
+
 			clean := 0
 			permutations(len(tc.facts)+1, func(p []int) {
 				b := newBench(t, cfg)
@@ -103,7 +90,7 @@ func TestEveryPermutation(t *testing.T) {
 						b.submit(tc.facts[i], tc.facts[i])
 						continue
 					}
-					if _, err := b.exec.Do(context.Background(), tc.opens); err != nil && code(err) != ledger.CancelledBeforeReserve {
+					if _, err := b.exec.Do(context.Background(), tc.opens); err != nil {
 						t.Fatal(err)
 					}
 					if err := b.Settle(context.Background(), "t", tc.opens.Key.Order); err != nil {
@@ -131,7 +118,7 @@ func TestEveryPermutation(t *testing.T) {
 						t.Errorf("%v: %s is %s after the deadline", p, f.Kind, row.State)
 					}
 				}
-				if got := b.st.Totals(tc.opens.Budget); exceptions == 0 {
+				if got := b.st.Totals(budget); exceptions == 0 {
 					clean++
 					if got != tc.want {
 						t.Errorf("%v: the budget is %+v, want %+v", p, got, tc.want)

@@ -11,31 +11,25 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
-	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/facts"
 )
 
-// An order is paid and refunded, and the refund is canceled. Each fact is sent twice.
+// An order is paid and charged back, and the dispute is won. Each fact is sent twice.
 func TestLifeOfAnOrder(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
-	b.must(reserve("o", "coupon", 100))
-	b.must(reserve("o", "voucher", 30))
-	paid := makeFact(fact.PaymentSucceeded, "o", "p1")
-	refund := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 40), line("voucher", 30))
-	undone := makeFact(fact.RefundCancelled, "o", "r1", line("coupon", 0))
+	b.must(hold("o", 100))
 	for _, step := range []struct {
 		f       fact.Fact
 		effects []ledger.Op
 		money   [4]int64
 	}{
-		{paid, []ledger.Op{ledger.OpCommit, ledger.OpCommit}, [4]int64{870, 0, 130, 0}},
-		{refund, []ledger.Op{ledger.OpReverse, ledger.OpReverse}, [4]int64{940, 0, 130, 70}},
-		{undone, []ledger.Op{ledger.OpReinstate}, [4]int64{900, 0, 130, 30}},
+		{paid("o", "p1", 400), []ledger.Op{ledger.OpCommit}, [4]int64{900, 0, 100, 0}},
+		{reversed("o", "r1"), nil, [4]int64{1000, 0, 100, 100}},
+		{makeFact(fact.RefundCancelled, "o", "r1"), nil, [4]int64{900, 0, 100, 0}},
 	} {
 		first := b.submit(step.f)[0]
 		again := b.submit(step.f)[0]
@@ -62,19 +56,19 @@ func TestSameEventOtherContent(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
-	b.must(reserve("o", "coupon", 100))
-	b.submit(makeFact(fact.PaymentSucceeded, "o", "p1"))
-	first := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 40), line("gift", 5))
+	b.must(hold("o", 100))
+	b.submit(paid("o", "p1", 400))
+	first := paidOut("o", "r1", 40)
 	b.submit(first)
 	for _, tc := range []struct {
 		change func(*fact.Fact)
 		want   []string
 	}{
-		{func(f *fact.Fact) { f.Lines = []fact.Line{line("coupon", 41), line("gift", 5)} }, []string{"lines[0].amount_minor"}},
-		{func(f *fact.Fact) { f.Lines = []fact.Line{line("coupon", 40)} }, []string{"lines"}},
+		{func(f *fact.Fact) { f.Amount = new(int64(41)) }, []string{"amount_minor"}},
+		{func(f *fact.Fact) { f.Lines = []fact.Line{{Benefit: "coupon", Amount: 40}} }, []string{"lines"}},
 		{func(f *fact.Fact) { f.Ref = "r2" }, []string{"reference_id"}},
-		{func(f *fact.Fact) { f.Order, f.Currency = "o2", "BRL" }, []string{"order_id", "currency"}},
-		{func(f *fact.Fact) { f.Kind, f.Lines = fact.RefundCancelled, nil }, []string{"kind", "lines"}},
+		{func(f *fact.Fact) { f.Order, f.Currency = "o2", "USD" }, []string{"order_id", "currency"}},
+		{func(f *fact.Fact) { f.Kind, f.Wallets = fact.PaymentReversed, fact.WalletsKeep }, []string{"kind", "wallets"}},
 	} {
 		f := first
 		tc.change(&f)
@@ -88,12 +82,11 @@ func TestSameEventOtherContent(t *testing.T) {
 		}
 	}
 	f := first
-	f.Lines = []fact.Line{line("gift", 5), line("coupon", 40)}
 	f.Correlation = "another trace"
 	if got := b.submit(f)[0]; !got.Replayed {
-		t.Error("the same lines in another order are a new fact")
+		t.Error("another correlation ID makes a new fact")
 	}
-	b.money(940, 0, 100, 40)
+	b.money(900, 0, 100, 0)
 }
 
 // A pending fact is applied once its predecessor arrives, whether triggered by a fact, a command or the scan.
@@ -101,17 +94,16 @@ func TestWaitingFacts(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
-	refund := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 40))
-	paid := makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 0))
-	b.submit(refund)
-	b.wantState(refund, fact.Pending, "nothing is reserved yet")
-	b.submit(paid)
-	b.wantState(paid, fact.Pending, "nothing is reserved yet")
+	completed, payment := makeFact(fact.OrderCompleted, "o", ""), paid("o", "p1", 400)
+	b.submit(completed)
+	b.wantState(completed, fact.Pending, "the order has no reservation yet")
+	b.submit(payment)
+	b.wantState(payment, fact.Pending, "which has not arrived yet")
 	ctx, stop := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
 	wg.Go(func() { _ = b.Run(ctx) })
 	wrapped := b.Wrap(b.exec)
-	if r := wrapped.DoAll(ctx, []ledger.Command{reserve("o", "coupon", 100)})[0]; r.Err != nil {
+	if r := wrapped.DoAll(ctx, []ledger.Command{hold("o", 100)})[0]; r.Err != nil {
 		t.Fatal(r.Err)
 	}
 	for b.watches() != 0 { // the order is watched until all its facts are applied
@@ -119,9 +111,9 @@ func TestWaitingFacts(t *testing.T) {
 	}
 	stop()
 	wg.Wait()
-	b.wantState(refund, fact.Applied, "")
-	b.wantState(paid, fact.Applied, "")
-	b.money(940, 0, 100, 40)
+	b.wantState(completed, fact.Applied, "")
+	b.wantState(payment, fact.Applied, "")
+	b.money(900, 0, 100, 0)
 	b.st.Audit()
 }
 
@@ -138,97 +130,48 @@ func TestDeadline(t *testing.T) {
 	ctx := context.Background()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
-	refund := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 40))
-	b.submit(refund)
+	payment := paid("o", "p1", 400)
+	b.submit(payment)
 	b.st.Clock.Advance(24 * time.Hour)
 	if err := b.Settle(ctx, "t", "o"); err != nil {
 		t.Fatal(err)
 	}
-	row := b.wantState(refund, fact.Exception, "still not applicable at its deadline, 2026-03-02T12:00:00.000Z: benefit \"coupon\" attempt 1: nothing is reserved yet")
+	row := b.wantState(payment, fact.Exception, "still not applicable at its deadline, 2026-03-02T12:00:00.000Z: payment \"p1\" is for revision 1, which has not arrived yet")
 	if !row.Due.IsZero() {
 		t.Errorf("an exception is still due: %s", row.Due)
 	}
 	list, _, err := b.st.Due.Facts(ctx, "t", fact.Exception, db.Page{})
-	if err != nil || len(list) != 1 || list[0].ID != refund.ID {
+	if err != nil || len(list) != 1 || list[0].ID != payment.ID {
 		t.Errorf("exceptions: %v %v", list, err)
 	}
 	if g, err := b.st.Due.FactGauges(ctx); err != nil || g != (facts.Gauges{Exceptions: 1}) {
 		t.Errorf("gauges %+v %v", g, err)
 	}
-	b.must(reserve("o", "coupon", 100))
-	b.submit(makeFact(fact.PaymentSucceeded, "o", "p1"))
-	b.wantState(refund, fact.Applied, "")
-	b.money(940, 0, 100, 40)
+	b.must(hold("o", 100))
+	b.submit(makeFact(fact.OrderCompleted, "o", ""))
+	b.wantState(payment, fact.Applied, "")
+	b.money(900, 0, 100, 0)
 	if g, err := b.st.Due.FactGauges(ctx); err != nil || g != (facts.Gauges{Applied: 2}) {
 		t.Errorf("gauges %+v %v", g, err)
 	}
 }
 
-// A payment that arrives after its hold expired or was released is counted or flagged, depending on the budget's
-// policy.
-func TestLatePayment(t *testing.T) {
-	t.Parallel()
-	for _, tc := range []struct {
-		late  ledger.LateCommit
-		state fact.State
-		code  [2]ledger.Code // after expiry, after release
-		money [4]int64
-		cases int
-	}{
-		{ledger.LateReclaim, fact.Applied, [2]ledger.Code{}, [4]int64{800, 0, 200, 0}, 0},
-		{ledger.LateReject, fact.Exception, [2]ledger.Code{ledger.LateCommitRejected, ledger.LateCommitRejected}, [4]int64{1000, 0, 0, 0}, 0},
-		{ledger.LateCase, fact.Exception, [2]ledger.Code{ledger.LateCommitCase, ledger.LateCommitRejected}, [4]int64{1000, 0, 0, 0}, 1},
-	} {
-		t.Run(tc.late.String(), func(t *testing.T) {
-			b := newBench(t, DefaultConfig())
-			b.budget(1000, ledger.Policy{LateCommit: tc.late})
-			b.must(reserve("expired", "coupon", 100))
-			b.must(reserve("released", "coupon", 100))
-			b.must(ledger.Command{Op: ledger.OpRelease, Key: key("released", "coupon")})
-			b.st.Clock.Advance(16 * time.Minute)
-			b.must(ledger.Command{Op: ledger.OpExpire, Key: key("expired", "coupon")})
-			for i, order := range []string{"expired", "released"} {
-				f := makeFact(fact.PaymentSucceeded, order, "p-"+order)
-				b.submit(f, f)
-				if row := b.wantState(f, tc.state, ""); row.Code != tc.code[i] {
-					t.Errorf("%s: code %q, want %q (%s)", order, row.Code, tc.code[i], row.Reason)
-				}
-			}
-			b.money(tc.money[0], tc.money[1], tc.money[2], tc.money[3])
-			late, _, err := b.st.Cases.List(context.Background(), cases.Query{Tenant: "t", Kind: casefile.LateCommit}, db.Page{})
-			if err != nil || len(late) != tc.cases {
-				t.Errorf("%d cases, %v; want %d", len(late), err, tc.cases)
-			}
-			if tc.state == fact.Exception { // an operator reclaims it
-				b.must(ledger.Command{Op: ledger.OpReclaim, Key: key("expired", "coupon")})
-				f := makeFact(fact.PaymentSucceeded, "expired", "p-expired")
-				if row, err := b.Retry(context.Background(), f.ID); err != nil || row.State != fact.Applied {
-					t.Errorf("after the reclaim: %+v, %v", row, err)
-				}
-			}
-			b.st.Audit()
-		})
-	}
-}
-
-// A cancellation that precedes the reserve leaves a tombstone if it specifies the benefit, and otherwise waits for
-// the reserve.
-func TestCancelBeforeReserve(t *testing.T) {
+// A cancellation that precedes its order waits for it.
+func TestCancelBeforeHold(t *testing.T) {
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
-	named, unnamed := makeFact(fact.OrderCancelled, "a", "", line("coupon", 0)), makeFact(fact.OrderCancelled, "b", "")
-	b.submit(named, unnamed)
-	b.wantState(named, fact.Applied, "")
-	b.wantState(unnamed, fact.Pending, "the order has no reservation yet")
-	if _, err := b.exec.Do(context.Background(), reserve("a", "coupon", 100)); code(err) != ledger.CancelledBeforeReserve {
-		t.Errorf("reserve after its cancellation: %v", err)
-	}
-	b.must(reserve("b", "coupon", 100))
-	if err := b.Settle(context.Background(), "t", "b"); err != nil {
+	cancelled := makeFact(fact.OrderCancelled, "o", "")
+	b.submit(cancelled)
+	b.wantState(cancelled, fact.Pending, "the order has no reservation yet")
+	b.must(hold("o", 100))
+	if err := b.Settle(context.Background(), "t", "o"); err != nil {
 		t.Fatal(err)
 	}
-	b.wantState(unnamed, fact.Applied, "")
+	if row := b.wantState(cancelled, fact.Applied, ""); len(row.Effects) != 1 || row.Effects[0].Outcome.Amount != 100 {
+		t.Errorf("effects %+v, want the release of 100", row.Effects)
+	}
 	b.money(1000, 0, 0, 0)
+
 	empty := makeFact(fact.OrderCancelled, "c", "")
 	b.submit(empty)
 	b.st.Clock.Advance(24 * time.Hour)
@@ -237,82 +180,19 @@ func TestCancelBeforeReserve(t *testing.T) {
 	b.st.Audit()
 }
 
-// A payment that was already committed with a different amount is a contradiction. A duplicate or a payment without
-// an amount is not.
-func TestPaymentOfAnotherAmount(t *testing.T) {
+// A plan does not read all rows of such an ID, so it cannot tell that the ID has no charge.
+func TestTooManyReservations(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
-	b.must(reserve("o", "coupon", 100))
-	b.must(ledger.Command{Op: ledger.OpCommit, Key: key("o", "coupon"), ID: "p1", Amount: 60})
-	more := makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 100))
-	same, unsaid := more, more
-	same.Event, same.Lines = "same", []fact.Line{line("coupon", 60)}
-	unsaid.Event, unsaid.Lines = "unsaid", nil
-	b.submit(more, same, unsaid)
-	row := b.wantState(more, fact.Exception, `payment "p1" was applied as 0.60 BRL but is now reported as 1.00 BRL`)
-	if row.Code != ledger.IdempotencyConflict {
-		t.Errorf("code %s", row.Code)
-	}
-	b.wantState(same, fact.Applied, "")
-	b.wantState(unsaid, fact.Applied, "")
-	b.money(940, 0, 60, 0)
-	b.st.Audit()
-}
-
-// If an order has more benefits than a plan examines, a fact about the whole order becomes an exception instead of
-// being partly applied. A fact that lists examined benefits is applied.
-func TestTooManyBenefits(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, DefaultConfig())
-	b.budget(1000, ledger.Policy{})
-	for i := range fact.MaxLines {
+	for i := range fact.MaxLines + 1 {
 		b.must(reserve("o", fmt.Sprintf("b%03d", i), 1))
 	}
-	all := makeFact(fact.PaymentSucceeded, "o", "p1")
-	b.submit(all)
-	if row := b.wantState(all, fact.Applied, ""); len(row.Effects) != fact.MaxLines {
-		t.Errorf("%d effects", len(row.Effects))
-	}
-	b.must(reserve("o", "c", 1))
-	again := makeFact(fact.PaymentSucceeded, "o", "p2")
-	last := makeFact(fact.OrderCancelled, "o", "", line("c", 0))
-	first := makeFact(fact.RefundSucceeded, "o", "r1", line("b000", 1))
-	b.submit(again, last, first)
-	b.wantState(again, fact.Exception, "the order has more than 128 benefits")
-	b.wantState(last, fact.Exception, "the order has more than 128 benefits")
-	b.wantState(first, fact.Applied, "")
-	b.money(872, 1, 128, 1)
-	b.st.Audit()
-}
-
-// An impossible refund stays pending or becomes an exception. Refunds never exceed the committed amount.
-func TestRefundsAreBounded(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, DefaultConfig())
-	b.budget(1000, ledger.Policy{})
-	b.must(reserve("o", "coupon", 100))
-	b.submit(makeFact(fact.PaymentSucceeded, "o", "p1"))
-	r1, r2 := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 60)), makeFact(fact.RefundSucceeded, "o", "r2", line("coupon", 60))
-	b.submit(r1, r2)
-	b.wantState(r1, fact.Applied, "")
-	if row := b.wantState(r2, fact.Pending, "REVERSE was refused: REFUND_EXCEEDS_COMMITTED"); row.Code != ledger.RefundExceedsCommit {
-		t.Errorf("code %s", row.Code)
-	}
-	other := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 50))
-	other.Event = "another event"
-	b.submit(other)
-	b.wantState(other, fact.Exception, `refund "r1" was applied as 0.60 BRL but is now reported as 0.50 BRL`)
-	wrong := makeFact(fact.RefundSucceeded, "o", "r3", line("coupon", 1))
-	wrong.Currency = "USD"
-	b.submit(wrong)
-	if row := b.wantState(wrong, fact.Exception, "is in BRL, but the fact is in USD"); row.Code != ledger.CurrencyMismatch {
-		t.Errorf("code %s", row.Code)
-	}
-	b.money(960, 0, 100, 60)
-	b.submit(makeFact(fact.RefundCancelled, "o", "r1", line("coupon", 0)))
-	b.wantState(r2, fact.Applied, "")
-	b.money(960, 0, 100, 60)
+	payment, failed := paid("o", "p1", 400), makeFact(fact.ChargeFailed, "o", "")
+	b.submit(payment, failed)
+	b.wantState(payment, fact.Exception, "the ID has reservations")
+	b.wantState(failed, fact.Exception, "the ID has more than 128 benefits")
+	b.money(871, 129, 0, 0)
 	b.st.Audit()
 }
 
@@ -321,7 +201,8 @@ func TestResolve(t *testing.T) {
 	ctx := context.Background()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
-	f := makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 0))
+	f := makeFact(fact.OrderCompleted, "o", "")
+	b.must(hold("o", 100))
 	b.submit(f)
 	if _, _, err := b.Resolve(ctx, f.ID, "paid back by hand"); code(err) != ledger.FactIllegalState {
 		t.Errorf("a fact that waits is resolved: %v", err)
@@ -340,10 +221,9 @@ func TestResolve(t *testing.T) {
 	if _, _, err := b.Resolve(ctx, f.ID, "other"); code(err) != ledger.IdempotencyConflict {
 		t.Errorf("resolved twice for two reasons: %v", err)
 	}
-	b.must(reserve("o", "coupon", 100))
-	_ = b.Settle(ctx, "t", "o")
+	b.submit(paid("o", "p1", 400))
 	b.wantState(f, fact.Resolved, "")
-	b.money(900, 100, 0, 0)
+	b.money(900, 0, 100, 0)
 	if _, _, err := b.Resolve(ctx, fact.ID{Tenant: "other", Source: "shop", Event: f.Event}, "x"); code(err) != ledger.FactNotFound {
 		t.Errorf("another tenant's fact: %v", err)
 	}
@@ -354,21 +234,26 @@ func TestSubmitRefusesOneByOne(t *testing.T) {
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
 	bad := makeFact(fact.RefundSucceeded, "o", "r1")
-	good := makeFact(fact.PaymentFailed, "o", "p1", line("coupon", 0))
-	got, err := b.Submit(context.Background(), []fact.Fact{bad, good, good})
+	good := makeFact(fact.PaymentFailed, "o", "p1")
+	listing := makeFact(fact.OrderCancelled, "o", "")
+	listing.Lines = []fact.Line{{Benefit: "coupon"}}
+	got, err := b.Submit(context.Background(), []fact.Fact{bad, good, good, listing})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if code(got[0].Err) != ledger.InvalidArgument || !strings.Contains(got[0].Err.Error(), "lines 0 is below the minimum count") {
+	if code(got[0].Err) != ledger.InvalidArgument || !strings.Contains(got[0].Err.Error(), "amount_minor") {
 		t.Errorf("%v", got[0].Err)
+	}
+	if code(got[3].Err) != ledger.InvalidArgument || !strings.Contains(got[3].Err.Error(), "lines") {
+		t.Errorf("%v", got[3].Err)
 	}
 	if got[1].Err != nil || got[1].Replayed || got[2].Err != nil || !got[2].Replayed || got[2].State != fact.Applied {
 		t.Errorf("%+v", got[1:])
 	}
 	for i := range fact.MaxPerOrder - 1 {
-		b.submit(makeFact(fact.PaymentFailed, "o", fmt.Sprint(i), line("coupon", 0)))
+		b.submit(makeFact(fact.PaymentFailed, "o", fmt.Sprint(i)))
 	}
-	got, err = b.Submit(context.Background(), []fact.Fact{makeFact(fact.PaymentFailed, "o", "one more", line("coupon", 0)), good})
+	got, err = b.Submit(context.Background(), []fact.Fact{makeFact(fact.PaymentFailed, "o", "one more"), good})
 	if err != nil || code(got[0].Err) != ledger.FactLimit || got[1].Err != nil {
 		t.Errorf("%v %+v", err, got)
 	}
@@ -383,22 +268,23 @@ func TestLargestFacts(t *testing.T) {
 	b.must(ledger.Command{Op: ledger.OpCreate, Budget: budget, Currency: "BRL", Buckets: 1})
 	b.must(ledger.Command{Op: ledger.OpFund, Budget: budget, ID: "f", Amount: 1 << 50, Currency: "BRL"})
 	order := long("o")
-	var lines []fact.Line
-	for i := range fact.MaxLines {
-		c := reserve(order, long(fmt.Sprintf("b%03d", i)), 1<<40)
-		c.Budget = budget
-		b.must(c)
-		lines = append(lines, line(c.Key.Benefit, 1<<40))
+	var benefits []ledger.CartBenefit
+	for i := range ledger.MaxCartBenefits {
+		benefits = append(benefits, ledger.CartBenefit{Key: long(fmt.Sprintf("b%03d", i)), Budget: budget, Amount: 10, Currency: "BRL"})
 	}
+	cart := hold(order, 0)
+	cart.Order.Benefits = benefits
+	b.must(cart)
+
 	var facts []fact.Fact
 	for i := range 40 {
-		f := makeFact(fact.PaymentSucceeded, order, long("p"), lines...)
+		f := paid(order, long("p"), 340)
 		f.Source, f.Event, f.Correlation = "shop", long(fmt.Sprint(i)), long("c")
 		facts = append(facts, f)
 	}
 	b.submit(facts...)
 	for _, f := range facts {
-		if row := b.wantState(f, fact.Applied, ""); len(row.Effects) != fact.MaxLines {
+		if row := b.wantState(f, fact.Applied, ""); len(row.Effects) != ledger.MaxCartBenefits {
 			t.Fatalf("%d effects", len(row.Effects))
 		}
 	}

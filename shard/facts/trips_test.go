@@ -43,11 +43,11 @@ func newFarNode(t *testing.T, engine kv.Store, name string) farNode {
 	return farNode{b, payments.New(b.st.Due, b.Intake, b.exec, nil, zerolog.Nop())}
 }
 
-// checkout reserves a benefit and starts the order's payment, which has the order's ID.
+// checkout holds an order and starts its payment, which has the order's ID.
 func (n farNode) checkout(t *testing.T, order string) {
 	t.Helper()
-	n.must(reserve(order, "coupon", 10))
-	if _, err := n.payments.Start(t.Context(), payment.Request{Tenant: "t", ID: order, Order: order, Amount: 500, Currency: "BRL", Channel: "card"}); err != nil {
+	n.must(hold(order, 10))
+	if _, err := n.payments.Start(t.Context(), payment.Request{Tenant: "t", ID: order, Order: order, Revision: 1, Amount: 490, Currency: "BRL", Channel: "card"}); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -116,6 +116,7 @@ func TestFactsTakePlacesOfTheirTenant(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	b.must(hold("o", 1))
 	var cmds []ledger.Command
 	for i := range 100 { // uses up 100 seconds of the rate limit
 		cmds = append(cmds, reserve(fmt.Sprint("o", i), "coupon", 1))
@@ -125,18 +126,18 @@ func TestFactsTakePlacesOfTheirTenant(t *testing.T) {
 			t.Fatal(r.Err)
 		}
 	}
-	paid := makeFact(fact.PaymentSucceeded, "o7", "p1")
-	got, err := busy.Submit(context.Background(), []fact.Fact{paid})
+	payment := paid("o", "p1", 499)
+	got, err := busy.Submit(context.Background(), []fact.Fact{payment})
 	if err != nil || got[0].Err != nil || got[0].State != fact.Pending {
 		t.Fatalf("submitted: %+v, %v", got, err)
 	}
 	if n := exec.Stats().TenantLimited; n == 0 {
 		t.Error("the fact's command took no slot of its tenant")
 	}
-	if err := b.Settle(context.Background(), "t", "o7"); err != nil { // as the scan does
+	if err := b.Settle(context.Background(), "t", "o"); err != nil { // as the scan does
 		t.Fatal(err)
 	}
-	b.wantState(paid, fact.Applied, "")
-	b.money(900, 99, 1, 0)
+	b.wantState(payment, fact.Applied, "")
+	b.money(899, 100, 1, 0)
 	b.st.Audit()
 }

@@ -4,8 +4,8 @@
 //
 // There are three flows:
 //
-//   - Start, Report and Refund store the payment with its facts and cases. They then settle the order, which applies
-//     the facts as ledger commands.
+//   - Start, Report and Refund store the payment with its facts and cases. They then resume the order, which
+//     commits or releases its revision, and plan its facts.
 //   - PollDue marks each due payment as unknown, schedules its next poll, queries its channel and calls Report.
 //   - ExtendHolds extends the expiring holds of orders with an open payment.
 //

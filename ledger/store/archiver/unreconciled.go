@@ -7,13 +7,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// orderReads holds the in-flight reads of an order's rows. Reservations and Carts are nil for an order without
-// payments.
+// orderReads holds the in-flight reads of an order's rows. Reservations is nil for an order without payments.
 type orderReads struct {
 	schema.OrderRows
 	cases kv.Rows
@@ -30,7 +28,7 @@ func (o *orderReads) isEmpty() bool {
 }
 
 // readOrderRows groups the given reads by order. For each order that has payments, it also starts reading the order's
-// reservations and carts.
+// reservations and history.
 func (a *Archiver) readOrderRows(r kv.Reader, keys []ledger.OrderKey, payments, facts, cases []kv.Rows) ([]orderReads, error) {
 	orders := make([]orderReads, len(keys))
 	for i, k := range keys {
@@ -41,7 +39,6 @@ func (a *Archiver) readOrderRows(r kv.Reader, keys []ledger.OrderKey, payments, 
 		}
 		if len(rows) > 0 {
 			orders[i].Reservations = history.ReadReservations(a.keys, r, k.Tenant, k.Order)
-			orders[i].Carts = r.Range(a.keys.CartsOf(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
 			orders[i].Row = r.Get(a.keys.Order(k.Tenant, k.Order))
 			orders[i].History = r.Range(a.keys.HistoryOf(k.Tenant, k.Order).All(), kv.RangeOptions{})
 		}

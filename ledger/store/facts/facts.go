@@ -61,7 +61,7 @@ func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, schedule fac
 			cur := cmp.Or(seen[facts[i].ID], stored[i])
 			o := &out[i]
 			if cur == nil {
-				o.Err = histories.checkStated(&facts[i])
+				o.Err = histories.checkNew(&facts[i])
 			}
 			if errors.Is(o.Err, &ledger.Rejection{Code: ledger.InvalidArgument}) { // which rejects only this fact
 				continue

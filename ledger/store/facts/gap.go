@@ -67,8 +67,12 @@ func (s *Store) ReportGaps(tx kv.Tx, orders []Unbalanced) error {
 
 // planGap returns the changes after which only the order's present gap has an open fact.
 func (s *Store) planGap(o Unbalanced, stored []fact.Row) (changes []factChange) {
-	open := openFacts(stored, fact.OrderUnbalanced)
 	v, h := o.View, o.View.History
+	if !h.IsOrder() { // the case of reservations stays open until a person resolves it
+		return nil
+	}
+
+	open := openFacts(stored, fact.OrderUnbalanced)
 	gap := h.Standing(revision.BenefitsOf(v.Reservations)).OpenGap
 
 	// Only the worker reads archived benefits, so it has the last word on such an order.

@@ -7,13 +7,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// OrderFacts reads the input of fact.Plan for an order in one transaction: its facts, reservations and payments, and
-// the budgets that planning needs.
+// OrderFacts reads the input of fact.Plan for an order in one transaction: its facts, reservations and history.
 func (s *Store) OrderFacts(ctx context.Context, tenant, order string) (v *fact.View, err error) {
 	err = s.db.ReadFollowUp(ctx, func(r kv.Reader) (err error) {
 		v, err = s.orderFactsIn(r, tenant, order)
@@ -27,17 +25,7 @@ func (s *Store) OrderFacts(ctx context.Context, tenant, order string) (v *fact.V
 
 func (s *Store) orderFactsIn(r kv.Reader, tenant, order string) (*fact.View, error) {
 	revisions := history.ReadOrder(s.keys, r, tenant, order)
-	awaitView := s.readView(r, tenant, order, revisions.Reservations())
-	cartsRead := r.Range(s.keys.CartsOf(tenant, order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
-	payments, err := schema.Payments.DecodeAll(s.keys, s.keys.OrderPayments(r, tenant, order))
-	if err != nil {
-		return nil, err
-	}
-	carts, err := s.keys.DecodeCartRows(cartsRead)
-	if err != nil {
-		return nil, err
-	}
-	v, err := awaitView()
+	v, err := s.readView(r, tenant, order, revisions.Reservations())
 	if err != nil {
 		return nil, err
 	}
@@ -45,14 +33,11 @@ func (s *Store) orderFactsIn(r kv.Reader, tenant, order string) (*fact.View, err
 		return nil, err
 	}
 
-	v.Payments = payment.Summaries(payments, carts)
 	v.Unsettled = revisions.Unsettled()
 	if !revisions.Overfull {
 		v.History = revisions.History
 	}
-
-	// Planning needs a budget only for its late_commit policy, so most orders need no further reads.
-	return v, s.loadBudgets(r, v, func(a *ledger.Attempt) bool { return a.State == ledger.StateReleased || a.Returned() > 0 })
+	return v, nil
 }
 
 // Archive reads reservations, including archived ones. *views.Views implements it.
@@ -83,62 +68,40 @@ func (s *Store) ReadFacts(r kv.Reader, tenant, order string) kv.Rows {
 	return r.Range(s.keys.FactsOf(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder * 2})
 }
 
-// ReadOrder starts reading an order's facts and reservations and returns a function that waits for the result.
-func (s *Store) ReadOrder(r kv.Reader, tenant, order string) func() (*fact.View, error) {
-	return s.readView(r, tenant, order, history.ReadReservations(s.keys, r, tenant, order))
-}
+// readView reads an order's facts, and waits for its [history.ReadReservations].
+func (s *Store) readView(r kv.Reader, tenant, order string, reservationsRead kv.Rows) (*fact.View, error) {
+	v := &fact.View{Now: s.db.Now()}
 
-// readView is like ReadOrder for a caller that has started [history.ReadReservations].
-func (s *Store) readView(r kv.Reader, tenant, order string, reservationsRead kv.Rows) func() (*fact.View, error) {
-	now := s.db.Now()
-	factsRead := s.ReadFacts(r, tenant, order)
-	return func() (*fact.View, error) {
-		facts, err := schema.Facts.DecodeAll(s.keys, factsRead)
+	var err error
+	if v.Facts, err = schema.Facts.DecodeAll(s.keys, s.ReadFacts(r, tenant, order)); err != nil {
+		return nil, err
+	}
+
+	rows, _, err := reservationsRead.Wait()
+	if err != nil {
+		return nil, err
+	}
+	if len(rows) > fact.MaxLines {
+		rows, v.More = rows[:fact.MaxLines], true
+	}
+
+	for _, row := range rows {
+		res, err := s.keys.DecodeReservationRow(row)
 		if err != nil {
 			return nil, err
 		}
-		v := &fact.View{Now: now, Facts: facts}
-		rows, _, err := reservationsRead.Wait()
-		if err != nil {
-			return nil, err
-		}
-		if len(rows) > fact.MaxLines {
-			rows, v.More = rows[:fact.MaxLines], true
-		}
-		for _, row := range rows {
-			res, err := s.keys.DecodeReservationRow(row)
-			if err != nil {
-				return nil, err
-			}
-			v.Reservations = append(v.Reservations, *res)
-		}
-		return v, nil
+		v.Reservations = append(v.Reservations, *res)
 	}
+	return v, nil
 }
 
-// loadBudgets fills v.Budgets with the budgets of the attempts for which wanted is true.
-func (s *Store) loadBudgets(r kv.Reader, v *fact.View, wanted func(*ledger.Attempt) bool) error {
-	v.Budgets = map[ledger.BudgetID]*ledger.Budget{}
-	reads := map[ledger.BudgetID]kv.Value{}
-	for i := range v.Reservations {
-		for j := range v.Reservations[i].Attempts {
-			a := &v.Reservations[i].Attempts[j]
-			if id := a.Leg.Bucket.Budget; !id.IsZero() && reads[id] == nil && wanted(a) {
-				reads[id] = r.Get(s.keys.Budget(id))
-			}
-		}
+// HasReservations reports whether an ID, whose reads have completed, has reservations in place of an order. So it does if
+// its rows are corrupt, because a person must then look at it.
+func HasReservations(o *history.Order) bool {
+	if o.History.IsOrder() {
+		return false
 	}
-	for id, p := range reads {
-		raw, ok, err := p.Wait()
-		if err != nil {
-			return err
-		}
-		if !ok {
-			continue
-		}
-		if v.Budgets[id], err = schema.DecodeBudget(id, raw); err != nil {
-			return schema.Corrupt("budget "+id.String(), err)
-		}
-	}
-	return nil
+
+	benefits, err := o.Benefits()
+	return err != nil || o.History.IsReservations(benefits)
 }

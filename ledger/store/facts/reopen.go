@@ -18,7 +18,7 @@ func (s *Store) ReopenPaymentFacts(tx kv.Tx, now time.Time, tenant, order string
 		return err
 	}
 	rows = slices.DeleteFunc(rows, func(r fact.Row) bool { return r.Source != fact.SourcePayment || r.State != fact.Exception })
-	rows = slices.DeleteFunc(rows, func(r fact.Row) bool { return r.Kind.AwaitsDate() })
+	rows = slices.DeleteFunc(rows, func(r fact.Row) bool { return r.Kind.AwaitsDate() || len(r.Lines) > 0 })
 
 	var casesToClose []casefile.Case
 	for i := range rows {

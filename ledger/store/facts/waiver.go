@@ -33,7 +33,7 @@ func (s *Store) waive(tx kv.Tx, now time.Time, f *fact.Fact, person, reason stri
 	if o.Unsettled() { // the amount may be about to change
 		return nil, ledger.OrderIsPending(f.Order)
 	}
-	if o.Overfull {
+	if o.Overfull || !o.History.IsOrder() {
 		return nil, nil
 	}
 

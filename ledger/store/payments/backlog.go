@@ -15,7 +15,7 @@ import (
 func (s *Store) notifyPayment(ctx context.Context, k Key, n payment.Notice, decide paymentDecision) (payment.Change, error) {
 	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: db.Actor(ctx), resent: db.IsResent(ctx), notice: n, decide: decide}
 	prefetch := false
-	err := s.db.TransactRecent(ctx, func(tx kv.Tx, a kv.Attempt) error {
+	apply := func(tx kv.Tx, a kv.Attempt) error {
 		// a.Stale is set only on a remote engine. There, this attempt and its retries prefetch the tenant's recently
 		// used channels, which saves a round trip.
 		if prefetch = prefetch || a.Stale; prefetch {
@@ -24,7 +24,18 @@ func (s *Store) notifyPayment(ctx context.Context, k Key, n payment.Notice, deci
 			}
 		}
 		return d.apply(tx, a)
-	})
+	}
+
+	err := s.db.TransactRecent(ctx, apply)
+	if isNotFound(err) {
+		if err := s.refuseOrdersPayment(ctx, k); err != nil {
+			return payment.Change{}, err
+		}
+
+		d.unknownToOrders = true
+		err = s.db.TransactRecent(ctx, apply)
+	}
+
 	if prefetch {
 		s.channels.add(k.Tenant, d.result.Payment.Channel)
 	}
@@ -48,7 +59,8 @@ func (s *Store) readBacklog(r kv.Reader, k Key) func() (payment.Backlog, error) 
 // function that adds the notice to the backlog. Otherwise it returns the rejection. The results have the same meaning as
 // those of runDecision. p is nil if the payment is not registered.
 func (d *paymentTxn) deferNotice(tx kv.Tx, p *payment.Payment, rejection *ledger.Rejection) (*payment.Payment, func() error, error) {
-	if !d.notice.Early(p, rejection) {
+	mayWait := p != nil || d.unknownToOrders
+	if !mayWait || !d.notice.Early(p, rejection) {
 		return nil, nil, rejection
 	}
 	old, err := d.backlog()

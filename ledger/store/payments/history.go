@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger/event"
-	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/facts"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -23,27 +23,25 @@ func (d *paymentTxn) readOrder(tx kv.Tx, view *payment.View, order string) (err 
 	if view.All, err = s.OrderPayments(tx, d.key.Tenant, order); err != nil {
 		return err
 	}
-	if err := d.history.Adopt(); err != nil {
+	if err := d.history.Wait(); err != nil {
 		return err
 	}
 
 	view.History = d.history.History
+	view.Reservations = facts.HasReservations(d.history)
 	return awaitGuard()
 }
 
-// tellHistory passes the payment's new state to its order's history. old is its previous state, or nil. A payment that
-// began before store format 4 has no binding, and keeps the rules that it began under.
+// tellHistory passes the payment's new state to its order's history. old is its previous state, or nil. Reservations
+// learn nothing, and neither does an order that has never heard of the payment. The payment's facts then open cases.
 func (d *paymentTxn) tellHistory(tx kv.Tx, view *payment.View, old *payment.Payment) {
 	p, h := &d.result.Payment, view.History
-	if old != nil && h.Payment(p.ID) == nil {
-		return
+	for i := range p.Refunds {
+		tx.Set(d.store.keys.RefundedOrders(p.Tenant, p.Refunds[i].ID).Str(p.Order), nil)
 	}
 
-	// So do the later parts of its price, or each set of rules would wait for the parts that the other has.
-	unboundPart := func(other payment.Payment) bool {
-		return other.Parts > 1 && other.Round == p.Round && h.Payment(other.ID) == nil
-	}
-	if old == nil && p.Parts > 1 && h.Payment(p.ID) == nil && slices.ContainsFunc(view.All, unboundPart) {
+	unheardOf := old != nil && h.Payment(p.ID) == nil
+	if view.Reservations || unheardOf {
 		return
 	}
 
@@ -59,10 +57,6 @@ func (d *paymentTxn) tellHistory(tx kv.Tx, view *payment.View, old *payment.Paym
 	if len(p.Refunds)+len(h.Registered) > 0 && !d.history.Overfull {
 		d.history.Store(tx, d.now, tellRefunds(view, p))
 		d.result.Unsettled = d.history.Unsettled()
-	}
-
-	for i := range p.Refunds {
-		tx.Set(d.store.keys.RefundedOrders(p.Tenant, p.Refunds[i].ID).Str(p.Order), nil)
 	}
 }
 
@@ -141,25 +135,12 @@ func (d *paymentTxn) announce(tx kv.Tx, view *payment.View, old *payment.Payment
 	return nil
 }
 
-// followRefund does what is due when an order becomes refunded in full, or ceases to be. view has the payments before the
-// change.
-func (d *paymentTxn) followRefund(tx kv.Tx, view *payment.View, wasRefunded bool) (err error) {
+// followRefund retries the open facts of an order's payments when the order becomes refunded in full, which ends their
+// problems. A refund has no fact of its own that would trigger the retry. view has the payments before the change.
+func (d *paymentTxn) followRefund(tx kv.Tx, view *payment.View, wasRefunded bool) error {
 	p := &d.result.Payment
-	refunded := refundedInFull(view.With(p), view.History)
-	if refunded == wasRefunded {
+	if wasRefunded || view.Reservations || !payment.RefundedInFull(view.With(p), view.History) {
 		return nil
 	}
-	// A full refund resolves the order's payment facts that are in EXCEPTION, so they must be retried. They are
-	// reopened explicitly because a refund without lines creates no fact that would trigger the retry.
-	if refunded {
-		err = d.store.facts.ReopenPaymentFacts(tx, d.now, p.Tenant, p.Order)
-	}
-	if err != nil {
-		return err
-	}
-	return d.store.facts.FollowFullRefund(tx, d.now, p.Tenant, p.Order, refunded)
-}
-
-func refundedInFull(payments []payment.Payment, h *revision.History) bool {
-	return (&fact.View{Payments: payment.Summaries(payments, nil), History: h}).RefundedInFull()
+	return d.store.facts.ReopenPaymentFacts(tx, d.now, p.Tenant, p.Order)
 }

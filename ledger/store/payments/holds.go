@@ -116,7 +116,7 @@ func (s *Store) pendingHold(h schema.DueKey, reads holdReads) (*PendingHold, err
 		return nil, err
 	}
 	inFlight, err := s.paymentInFlight(reads, revisions)
-	if err != nil || inFlight == nil && !revisions.Started() {
+	if err != nil || inFlight == nil && !revisions.IsOrder() {
 		return nil, err
 	}
 	raw, ok, err := reads.reservation.Wait()
@@ -154,7 +154,7 @@ func (s *Store) paymentInFlight(reads holdReads, revisions *revision.History) (*
 	}
 	for i := range all {
 		p := &all[i]
-		if revisions.Started() && revisions.Payment(p.ID) != nil {
+		if revisions.IsOrder() && revisions.Payment(p.ID) != nil {
 			continue
 		}
 		if p.Holds() || successPending(p, facts) || factsCorrupt && p.State == payment.Succeeded {

@@ -2,6 +2,7 @@ package payments
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,7 +14,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/fact"
-	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/queue"
@@ -48,7 +48,7 @@ type Key struct{ Tenant, ID string }
 // StartPayment registers a payment before it is sent to the channel. The request must be normalized and valid.
 func (s *Store) StartPayment(ctx context.Context, r payment.Request) (payment.Change, error) {
 	start := func(view *payment.View, _ *payment.Payment) (payment.Change, *ledger.Rejection) {
-		if isNew := view.Find(r.ID) == nil && !db.IsResent(ctx); isNew && view.History != nil {
+		if isNew := view.Find(r.ID) == nil && !db.IsResent(ctx); isNew && view.History.IsOrder() {
 			if rej := view.History.CheckNamed(r.Revision); rej != nil {
 				return payment.Change{}, rej
 			}
@@ -68,6 +68,9 @@ func (s *Store) ReportPayment(ctx context.Context, k Key, r payment.Report) (pay
 // RefundPayment starts a refund or records a chargeback.
 func (s *Store) RefundPayment(ctx context.Context, k Key, r payment.Return) (payment.Change, error) {
 	return s.notifyPayment(ctx, k, payment.Notice{Return: &r}, func(view *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+		if rej := p.CheckNew(&r); rej != nil {
+			return payment.Change{}, rej
+		}
 		return view.Refund(p, r)
 	})
 }
@@ -139,6 +142,9 @@ func (s *Store) SettlePayment(ctx context.Context, k Key, r payment.Report, by l
 		request.Amount, request.Total, request.Currency = amount, amount, p.Currency
 		return request, write, nil
 	})
+	if isNotFound(err) {
+		err = cmp.Or(s.refuseOrdersPayment(ctx, k), err)
+	}
 	return d.result, err
 }
 
@@ -168,6 +174,8 @@ type paymentTxn struct {
 	resent bool
 	// notice is the status report or refund being applied. It is set only for calls that may defer it to the backlog.
 	notice payment.Notice
+	// unknownToOrders is set once no order has turned out to know the payment. Only then may a notice wait for its registration.
+	unknownToOrders bool
 	// backlog waits for the read of the payment's deferred notices and returns them.
 	backlog func() (payment.Backlog, error)
 
@@ -185,7 +193,6 @@ type paymentTxn struct {
 func (d *paymentTxn) runDecision(tx kv.Tx, a kv.Attempt) (p *payment.Payment, write func() error, err error) {
 	s, k := d.store, d.key
 	d.backlog = s.readBacklog(tx, k)
-	recordCart := func(*revision.History) error { return nil }
 	order, known, err := s.orderOf(tx, k)
 	switch {
 	case err != nil:
@@ -194,8 +201,8 @@ func (d *paymentTxn) runDecision(tx kv.Tx, a kv.Attempt) (p *payment.Payment, wr
 		return nil, nil, payment.Conflict(k.ID, "order_id")
 	case !known && d.start == nil:
 		return d.deferNotice(tx, nil, payment.NotFound(k.ID))
-	case !known, d.start != nil && d.start.Revision != 0:
-		order, recordCart = d.start.Order, s.recordCart(tx, d.start, known)
+	case !known:
+		order = d.start.Order
 	}
 	view := &payment.View{Now: d.now}
 	if err := d.readOrder(tx, view, order); err != nil {
@@ -226,9 +233,6 @@ func (d *paymentTxn) runDecision(tx kv.Tx, a kv.Attempt) (p *payment.Payment, wr
 		if d.start != nil && d.history.Unsettled() {
 			return ledger.OrderIsPending(order)
 		}
-		if err := recordCart(view.History); err != nil {
-			return err
-		}
 		if err := d.applyBacklog(tx, view); err != nil {
 			return err
 		}
@@ -236,26 +240,16 @@ func (d *paymentTxn) runDecision(tx kv.Tx, a kv.Attempt) (p *payment.Payment, wr
 			d.result.Payment.Spread = true
 		}
 		d.written = schema.EncodePayment(&d.result.Payment)
-		wasRefunded := refundedInFull(view.All, view.History)
+		wasRefunded := payment.RefundedInFull(view.All, view.History)
 		d.tellHistory(tx, view, p)
 		if err := d.announce(tx, view, p); err != nil {
 			return err
 		}
-		if err := s.writePayment(tx, view, &d.result, d.written, d.senderOf); err != nil {
+		if err := s.writePayment(tx, view, &d.result, d.written, ledger.Caller{Person: d.actor, Resent: d.resent}); err != nil {
 			return err
 		}
 		return d.followRefund(tx, view, wasRefunded)
 	}, nil
-}
-
-// senderOf returns the caller to record in a new fact. The fact of a refund names only the user who registers that refund,
-// not one who reports its result or whose call releases it from the backlog.
-func (d *paymentTxn) senderOf(f *fact.Fact) ledger.Caller {
-	registers := d.notice.Return != nil && d.notice.Return.ID == f.Ref
-	if f.Kind == fact.RefundSucceeded && !registers {
-		return ledger.Caller{Resent: d.resent}
-	}
-	return ledger.Caller{Person: d.actor, Resent: d.resent}
 }
 
 // orderOf returns the order that a payment belongs to.
@@ -277,7 +271,7 @@ func (s *Store) OrderPayments(r kv.Reader, tenant, order string) ([]payment.Paym
 
 // writePayment writes a payment and its index rows, submits its new facts, enqueues its status queries and updates
 // its order's cases.
-func (s *Store) writePayment(tx kv.Tx, view *payment.View, c *payment.Change, encoded []byte, senderOf func(*fact.Fact) ledger.Caller) error {
+func (s *Store) writePayment(tx kv.Tx, view *payment.View, c *payment.Change, encoded []byte, by ledger.Caller) error {
 	next, old := &c.Payment, view.Find(c.Payment.ID)
 	var oldFacts []fact.Fact
 	if old != nil {
@@ -285,9 +279,8 @@ func (s *Store) writePayment(tx kv.Tx, view *payment.View, c *payment.Change, en
 	}
 	schema.Payments.Replace(s.keys, tx, schema.Payments.Footprint(s.keys, old), next, encoded)
 	s.db.MarkChanged(tx, view.Now, next.Tenant, next.Order)
-	for _, f := range append(next.Facts(), view.Undos(next)...) {
+	for _, f := range append(next.Facts(), view.RefundFacts(next)...) {
 		if !slices.ContainsFunc(oldFacts, func(o fact.Fact) bool { return o.ID == f.ID }) {
-			by := senderOf(&f)
 			f.By, f.Resent = by.Person, by.Resent
 			if err := s.facts.SubmitInternal(tx, view.Now, f); err != nil {
 				return err
@@ -328,28 +321,6 @@ func (s *Store) enqueueQueries(tx kv.Tx, view *payment.View, c *payment.Change) 
 	return nil
 }
 
-// recordCart starts reading the order of a payment that is new, or moves. The returned function waits for the read and
-// records what the payment buys. If the order has revisions, it brings the current one up to date. Otherwise it writes a
-// new payment's cart, a snapshot of the order's benefits, unless the order has more than fact.MaxLines benefits.
-func (s *Store) recordCart(tx kv.Tx, r *payment.Request, moves bool) func(*revision.History) error {
-	awaitOrder := s.facts.ReadOrder(tx, r.Tenant, r.Order)
-	return func(h *revision.History) error {
-		v, err := awaitOrder()
-		switch {
-		case err != nil:
-			return err
-		case v.Revising():
-			return ledger.OrderIsPending(r.Order)
-		case v.More:
-		case h.Started():
-			revision.Settle(h, revision.BenefitsOf(v.Reservations)).Amend()
-		case !moves:
-			tx.Set(s.keys.Cart(r.Tenant, r.Order, r.ID), schema.EncodeCart(v.Cart()))
-		}
-		return nil
-	}
-}
-
 // RepairPaymentDueTimes reschedules payments that are due after the given time. It undoes the effect of a clock that
 // ran ahead.
 func (s *Store) RepairPaymentDueTimes(ctx context.Context, latest time.Time) error {
@@ -359,7 +330,7 @@ func (s *Store) RepairPaymentDueTimes(ctx context.Context, latest time.Time) err
 			if err != nil || !due.After(latest) {
 				continue
 			}
-			if err := s.repairDueTime(ctx, Key{tenant, id}); err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.PaymentNotFound}) {
+			if err := s.repairDueTime(ctx, Key{tenant, id}); err != nil && !isNotFound(err) {
 				return err
 			}
 		}

@@ -61,7 +61,6 @@ func (r *Reconciler) readOrders(tx kv.Reader, opts Look, keys []Key, results []R
 func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendingOrder, error) {
 	tables, err := db.MultiTableRanges(tx, orders,
 		db.Lookup[Key]{Limit: payment.MaxPerOrder, Range: func(k Key) kv.Range { return r.keys.PaymentsOf(k.Tenant, k.Order).All() }},
-		db.Lookup[Key]{Limit: payment.MaxPerOrder, Range: func(k Key) kv.Range { return r.keys.CartsOf(k.Tenant, k.Order).All() }},
 		db.Lookup[Key]{Limit: fact.MaxPerOrder, Range: func(k Key) kv.Range { return r.keys.FactsOf(k.Tenant, k.Order).All() }},
 		db.Lookup[Key]{Range: func(k Key) kv.Range { return r.keys.CasesOfOrder(k.Tenant, k.Order) }},
 		db.Lookup[Key]{Range: func(k Key) kv.Range { return r.keys.HistoryOf(k.Tenant, k.Order).All() }},
@@ -69,11 +68,11 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 	if err != nil {
 		return nil, err
 	}
-	payments, carts, facts, caseRows, histories := tables[0], tables[1], tables[2], tables[3], tables[4]
+	payments, facts, caseRows, histories := tables[0], tables[1], tables[2], tables[3]
 	pending := make([]pendingOrder, len(orders))
 	for i, k := range orders {
 		reservations := r.readReservations(tx, opts, k)
-		rows := schema.OrderRows{Reservations: reservations, Payments: payments[i], Facts: facts[i], Carts: carts[i], History: histories[i]}
+		rows := schema.OrderRows{Reservations: reservations, Payments: payments[i], Facts: facts[i], History: histories[i]}
 		rows.Row = history.NoRow()
 		if !opts.inline[k] {
 			rows.Row = tx.Get(r.keys.Order(k.Tenant, k.Order))

@@ -6,10 +6,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// OrderRows holds the pending reads of an order's rows. If Reservations is nil, only payments and facts are decoded,
-// and Carts may be nil too. History is optional.
+// OrderRows holds the pending reads of an order's rows. If Reservations is nil, only payments and facts are decoded.
+// History is optional.
 type OrderRows struct {
-	Reservations, Payments, Facts, Carts, History kv.Rows
+	Reservations, Payments, Facts, History kv.Rows
 	// Row is the read of the order's key in TableOrder.
 	Row kv.Value
 }
@@ -33,8 +33,8 @@ func (s *Keys) DecodeOrder(o *difference.Order, from OrderRows) (err error) {
 		}
 		o.Reservations = append(o.Reservations, *res)
 	}
-	if o.Carts, err = s.DecodeCartRows(from.Carts); err != nil || from.History == nil {
-		return err
+	if from.History == nil {
+		return nil
 	}
 	o.History, err = s.AwaitHistory(o.Tenant, o.ID, from)
 	return err

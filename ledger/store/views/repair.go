@@ -9,7 +9,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -41,7 +40,6 @@ func (s *Views) readRecords(ctx context.Context, ex *Explanation, tenant string,
 
 		rows := history.ReadPlaces(s.keys, r, tenant, ex.Order)
 		rows.Payments = s.keys.OrderPayments(r, tenant, ex.Order)
-		rows.Carts = r.Range(s.keys.CartsOf(tenant, ex.Order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
 		rows.Facts = r.Range(s.keys.FactsOf(tenant, ex.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder})
 
 		o := &ex.whole

@@ -3553,14 +3553,13 @@ components:
           description: If replayed is set, the command had already taken effect at the outcome's time, and the fact moved no money.
       type: object
     FactLine:
+      description: A benefit that a fact or a registered refund has listed before release 0.11.0.
       properties:
         amount_minor:
-          description: Required for a refund. For a payment, the part of the benefit that was paid, which must be positive. Without it, the entire hold was paid, and a stored fact shows 0.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         attempt:
-          description: The attempt of this benefit. Defaults to the fact's attempt. A refund that names the benefit only once applies to the attempt that was paid, unless it names a committed attempt above 1.
           type: integer
         benefit_key:
           type: string
@@ -6740,27 +6739,18 @@ components:
     NewFact:
       properties:
         amount_minor:
-          description: The amount of a payment that has succeeded, or what a refund or a reversal gives back of payment_id. A success with an amount requires reference_id, and cannot have lines.
+          description: The amount of a payment that has succeeded, or what a refund or a reversal gives back of payment_id. A success with an amount requires reference_id.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         attempt:
-          description: |-
-            For a job, the attempt number, which defaults to 1. For an order, the default attempt of the fact's lines.
-
-            Attempts are numbered per benefit, so in a fact without lines, 0 and 1 both mean "unspecified". A higher value selects that attempt of each benefit that has it. For all other benefits of an order without revisions, the server selects the attempt as follows.
-
-            The success of a payment registered with StartPayment applies to the holds recorded when the payment started, and to later holds.
-
-            Any other success applies to the attempt that holds money. A benefit that the caller released follows late_commit only if the order holds nothing else and nothing was reserved for it afterwards.
-
-            A refund applies to the attempt that was paid.
+          description: For a job, the attempt number, which defaults to 1.
           type: integer
         correlation_id:
           description: An id for tracing. It does not affect the result.
           type: string
         currency:
-          description: If set, must match the currency of the reservations.
+          description: The currency of amount_minor, or of the charge.
           type: string
         event_id:
           type: string
@@ -6782,7 +6772,7 @@ components:
             - FACT_KIND_ORDER_TO_COLLECT
           type: string
         lines:
-          description: The benefits that the fact applies to, up to 128. If empty, the fact applies to the order's benefits, also up to 128. Must be empty for a job.
+          description: Must be empty, except in the duplicate of a stored fact that has lines.
           items:
             $ref: '#/components/schemas/FactLine'
           type: array
@@ -6790,13 +6780,13 @@ components:
           description: The order id or job id.
           type: string
         payment_id:
-          description: The payment that a reversal, or a refund with amount_minor, gives back.
+          description: The payment that a refund or a reversal gives back.
           type: string
         reference_id:
           description: The payment id or refund id.
           type: string
         revision:
-          description: For the success, failure or decline of a payment, the revision of the order that it is for. It cannot be combined with lines. 0 means the one that was current when the server first heard of the payment. The fact waits for a revision that has not arrived yet.
+          description: For the success, failure or decline of a payment, the revision of the order that it is for. A success requires it. Otherwise 0 means the one that was current when the server first heard of the payment. The fact waits for a revision that has not arrived yet.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -8358,7 +8348,7 @@ components:
           description: True for a chargeback, where the channel has already taken the money back.
           type: boolean
         lines:
-          description: The benefits to refund with the payment, each with its amount. If empty, no benefits are refunded.
+          description: Must be empty, except in the retry of a stored refund that has lines.
           items:
             $ref: '#/components/schemas/FactLine'
           type: array
@@ -10434,12 +10424,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         attempt:
-          description: |-
-            Only for orders that do not use HoldOrder, and usually omitted. The payment covers the current attempt of each benefit when the payment started, and any holds that arrive later. Benefits that the caller had already released or replaced are not covered.
-
-            Attempts are numbered per benefit, so 0 and 1 both mean "unspecified". A higher value selects that attempt of each benefit that has it; the other benefits are selected as usual.
-
-            To leave out an ended hold, release it first, even if the release is rejected. Replacing a benefit after the start opens a case: commit or release the new hold, and then call ResolveFact.
+          description: Leave it out. It has no effect, except that a retry must have the same value.
           type: integer
         channel:
           description: The payment channel. A channel that is not configured uses the default settings and cannot be queried.
@@ -10472,7 +10457,7 @@ components:
           maxLength: 128
           type: string
         revision:
-          description: The revision of the order that the payment buys. Required if the order has a total. Otherwise 0 means the current one, or the first if there is none yet. A revision below the payment's, or an earlier one that is no longer held, is rejected with STALE_REVISION.
+          description: The revision of the order that the payment buys. Required once the order is held; until then, 0 means the first. A revision below the payment's, or an earlier one that is no longer held, is rejected with STALE_REVISION.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -14940,9 +14925,9 @@ paths:
       description: |-
         RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
 
-        It is only for payments registered with StartPayment. For the chargeback of any other payment, call ReservationService.ReversePayment. The refund of a failed payment is rejected.
+        It moves only money, so report returned goods with ReservationService.RefundOrder. The refund of a failed payment is rejected.
 
-        A refund or chargeback can arrive before the payment's success. If the order has a total and is not cancelled, the payment still spends its benefits, and the refund applies afterwards. Any other order stays unpaid if all the money is back, and its holds return.
+        A refund or chargeback can arrive before the payment's success. Unless the order is cancelled, the payment still spends its benefits, and the refund applies afterwards.
 
         If you refund a duplicate payment, use the same id here and in ReversePayment, and report the result, so that statements match the refund. The case PART_PAID_TWICE closes with the order's next reconciliation.
       operationId: PaymentRefundPayment
@@ -15075,7 +15060,7 @@ paths:
 
         A call with a higher revision moves a payment that has no outcome yet. If the payment waits for the customer, that call may also change amount_minor and not_sent.
 
-        Nothing stays held for a payment until it is registered, so repeat an unanswered call.
+        Nothing stays held for a payment until it is registered, so repeat an unanswered call. An id that has reservations in place of an order is rejected with ILLEGAL_STATE.
       operationId: PaymentStartPayment
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -16715,9 +16700,15 @@ tags:
 
       Sending funds to another region counts as defunding, and recovering a lost region's funds as funding. Automatic and incoming transfers need no approval, nor does adding, readdressing or draining a region. The copy of a limit for all regions falls under the receiving region's rules "limit" and "update". Such a limit or code cannot be changed in a region whose rule "limit" asks for fewer people than another region's, except to pause or revoke a code.
     name: ApprovalService
-  - description: 'FactService ingests facts, which are events reported by other systems: payments, refunds, cancellations and job results. Facts may be duplicated, late or out of order. Each fact is stored first and then translated into commands. A fact that cannot be applied yet stays pending, and becomes an exception if it is still pending at its deadline.'
+  - description: |-
+      FactService ingests facts, which are events reported by other systems: payments, refunds, cancellations and job results. Facts may be duplicated, late or out of order. Each fact is stored first and then translated into commands. A fact that cannot be applied yet stays pending, and becomes an exception if it is still pending at its deadline.
+
+      A fact applies to a whole order, or to a charge. A fact about reservations moves nothing, and becomes an exception at once.
     name: FactService
-  - description: 'PaymentService tracks payments, including those whose outcome is unknown. It does not charge customers: the caller registers each payment that it sends to a payment channel and reports the channel''s responses. Once an outcome is known, the server commits, releases or refunds the order''s benefits.'
+  - description: |-
+      PaymentService tracks payments, including those whose outcome is unknown. It does not charge customers: the caller registers each payment that it sends to a payment channel and reports the channel's responses. Once an outcome is known, the server commits or releases the order.
+
+      ReportPayment, RefundPayment and SettlePayment reject a payment that only CommitOrder or a fact has reported, with PAYMENT_ILLEGAL_STATE. Send its refund to ReservationService.RefundOrder, and its chargeback to ReversePayment.
     name: PaymentService
   - description: 'CaseService manages cases, which are problems that need manual review: discrepancies between the ledger, orders, payments and refunds, and work that could not be completed automatically. A case closes automatically once its cause is gone.'
     name: CaseService

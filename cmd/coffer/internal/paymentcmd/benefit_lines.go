@@ -1,8 +1,6 @@
 package paymentcmd
 
 import (
-	"context"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -12,27 +10,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// warnOfUnknownBenefits warns of each line that names no benefit of the order. The server accepts such a line, because
-// the benefit may still arrive.
-func warnOfUnknownBenefits(ctx context.Context, c *cli.Context, s *cli.Server, order string, lines []*cofferv1.FactLine) {
-	if order == "" || len(lines) == 0 {
-		return
-	}
-	res, err := s.GetOrder(ctx, &cofferv1.GetOrderRequest{OrderId: order})
-	if err != nil { // the command itself has succeeded
-		return
-	}
-	var keys []string
-	for _, b := range res.GetOrder().GetBenefits() {
-		keys = append(keys, b.GetBenefitKey())
-	}
-	for _, l := range lines {
-		if !slices.Contains(keys, l.GetBenefitKey()) {
-			c.Notef("warning: order %s has no benefit %q; it has %q; to refund an order line, use coffer order return --item\n",
-				order, l.GetBenefitKey(), keys)
-		}
-	}
-}
+// The server accepts --benefit only in the retry of a stored fact or refund. Otherwise its error says what to send instead.
 
 // parseLines parses --benefit values of the form BENEFIT or BENEFIT=AMOUNT, splitting at the last equals sign. An amount
 // with a decimal point is in major units and requires a currency. An integer is in minor units; because --amount reads

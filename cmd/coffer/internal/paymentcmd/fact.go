@@ -33,13 +33,13 @@ type factSubmit struct {
 	Kind                string   `arg:"" help:"payment-succeeded, payment-declined, payment-failed, payment-reversed, order-completed, order-cancelled, refund-succeeded, refund-cancelled, job-succeeded or job-failed." enum:"payment-succeeded,payment-declined,payment-failed,payment-reversed,order-completed,order-cancelled,refund-succeeded,refund-cancelled,job-succeeded,job-failed"`
 	Order               string   `arg:"" help:"Order or job ID."`
 	Reference           string   `help:"Payment, refund or reversal ID; required for refunds and reversals." placeholder:"ID"`
-	Revision            uint64   `help:"Revision of the order that the payment is for (default: the current one when the payment was first reported). For an order with a total, a success requires it, --amount and --reference." placeholder:"N" range:"1 or more"`
-	Attempt             uint32   `help:"Attempt number of the benefits or the job." default:"1" range:"1 to 16"`
-	Benefit             []string `help:"Affected benefit, as BENEFIT or BENEFIT=AMOUNT (3.00 with --currency, or 300 in minor units); repeatable. Defaults to all of the order's benefits." sep:"none" placeholder:"BENEFIT=AMOUNT"`
+	Revision            uint64   `help:"Revision of the order that the payment is for (default: the current one when the payment was first reported). A success requires it, --amount and --reference." placeholder:"N" range:"1 or more"`
+	Attempt             uint32   `help:"Attempt number of the job." default:"1" range:"1 to 16"`
+	Benefit             []string `help:"Only to repeat a stored fact that lists benefits; repeatable." sep:"none" placeholder:"BENEFIT=AMOUNT"`
 	Amount              string   `help:"Amount of a successful payment, or what a refund or reversal gives back of one. Requires --currency." placeholder:"12.34"`
-	Payment             string   `help:"Payment that a reversal, or a refund with --amount, gives back." placeholder:"ID"`
+	Payment             string   `help:"Payment that a refund or a reversal gives back." placeholder:"ID"`
 	Wallets             string   `help:"For a reversal, whether gift cards and store credit return: return or keep." enum:",return,keep" default:"" placeholder:"return|keep"`
-	Currency            string   `help:"Currency; must match the reservations'." placeholder:"BRL"`
+	Currency            string   `help:"Currency of --amount, or of the charge." placeholder:"BRL"`
 	cli.CorrelationFlag `embed:""`
 }
 
@@ -48,22 +48,19 @@ func (factSubmit) Help() string {
 state, and different content under the same key is rejected. A fact that cannot be applied
 yet stays pending.
 
-A payment commits the revision that it bought, or all holds of an order without revisions.
-If a line specifies an amount, only that amount is committed. The rest stays held for
-further payments until order-completed, order-cancelled or the hold's expiry.
+payment-succeeded commits the revision that the payment bought. payment-failed is final and
+releases the holds. After payment-declined, they stay for another try.
 
-payment-failed is final and releases the holds. After payment-declined, they stay for
-another try.
+order-cancelled releases an unpaid order, and waits for the refund of a paid one.
+order-completed releases the unpaid edit of a paid order.
 
-A cancellation waits for a delayed reserve. A fact about an order with more than 128
-benefits becomes an exception. The source $payment is reserved, as is $queue with an event
-ID of 32 hex digits plus -done or -dead.
+A fact about reservations moves nothing, and opens a case. The source $payment is reserved,
+as is $queue with an event ID of 32 hex digits plus -done or -dead.
 
 Examples:
-  coffer fact submit shop evt-1 payment-succeeded o-1001 --reference p-1 --revision 2
-  coffer fact submit shop evt-5 payment-succeeded o-1003 --reference p-2 --benefit coupon:SPRING=1.50 --currency BRL
-  coffer fact submit shop evt-2 refund-succeeded o-1001 --reference r-1 --benefit coupon:SPRING=3.00 --currency BRL
-  coffer fact submit shop evt-3 order-cancelled o-1002 --benefit coupon:SPRING
+  coffer fact submit shop evt-1 payment-succeeded o-1001 --reference p-1 --revision 2 --amount 90.00 --currency BRL
+  coffer fact submit shop evt-2 refund-succeeded o-1001 --reference r-1 --payment p-1 --amount 30.00 --currency BRL
+  coffer fact submit shop evt-3 order-cancelled o-1002
   coffer fact submit renderer evt-4 job-failed j-1`
 }
 

@@ -39,8 +39,8 @@ type paymentStart struct {
 	cli.RequiredAmount  `embed:""`
 	Currency            string `help:"Currency of the payment." required:"" placeholder:"BRL"`
 	Channel             string `help:"Payment channel." required:"" placeholder:"NAME"`
-	Revision            uint64 `help:"Revision of the order that the payment buys (default: its current one). Required if the order has a total." placeholder:"N" range:"1 or more"`
-	Attempt             uint32 `help:"Attempt number to commit, for the order's benefits that have such an attempt. Rarely required." default:"1" range:"1 to 16"`
+	Revision            uint64 `help:"Revision of the order that the payment buys. Required once the order is held." placeholder:"N" range:"1 or more"`
+	Attempt             uint32 `help:"Only to retry a stored payment that has another attempt number." default:"1" range:"1 to 16"`
 	Part                string `help:"Name of this part of a split payment, such as card." placeholder:"NAME"`
 	Parts               uint32 `help:"Number of parts in which the order is paid." default:"1" range:"1 to 16"`
 	Supersedes          string `help:"Earlier payment of the same part whose outcome is not known." placeholder:"ID"`
@@ -151,30 +151,29 @@ type paymentRefund struct {
 	paymentArg      `embed:""`
 	Refund          string `help:"Refund ID. Each ID refunds once." required:"" placeholder:"ID"`
 	cli.AmountFlags `embed:""`
-	Benefit         []string `help:"Benefit to refund with the payment, as BENEFIT=AMOUNT (3.00, or 300 in minor units); repeatable. By default no benefit is refunded." sep:"none" placeholder:"BENEFIT=AMOUNT"`
+	Benefit         []string `help:"Only to retry a stored refund that lists benefits; repeatable." sep:"none" placeholder:"BENEFIT=AMOUNT"`
 	Currency        string   `help:"Currency of --amount. Required only if the payment is not registered yet." placeholder:"BRL"`
 	Chargeback      bool     `help:"The channel has already taken back the registered payment's money."`
 }
 
 func (paymentRefund) Help() string {
-	return `This command is only for payments that you register with "coffer payment start". For any
-other payment, it leaves the order's verdict at SHIP. Report an ordinary chargeback with
-"coffer order reverse-payment", and an ordinary refund with "coffer order payout".
+	return `This command is only for payments that you register with "coffer payment start". For any other
+payment, report a chargeback with "coffer order reverse-payment", and a refund with "coffer
+order payout". It moves only money, so report returned goods with "coffer order return".
 
 The default amount is everything paid and not yet refunded. Report the result with "coffer
 payment report --refund". While the result is unknown, the same money cannot be refunded
 under another ID.
 
-A partial chargeback returns only the benefits that it names. Chargebacks are accepted
-beyond the limit on refunds, but once a payment has 64 refunds and chargebacks, further ones
-open a case.
+Chargebacks are accepted beyond the limit on refunds, but once a payment has 64 refunds and
+chargebacks, further ones open a case.
 
 A refund counts once, whether you or a statement reports it first. The two are matched by
 refund ID, then by channel reference, then by amount. Two references mean two refunds,
 provided that both sources use the same reference for the payment itself.
 
 Examples:
-  coffer payment refund p-1 --refund r-1 --amount 30.00 --benefit coupon:SPRING=3.00
+  coffer payment refund p-1 --refund r-1 --amount 30.00
   coffer payment refund p-1 --refund dispute-9 --amount 30.00 --chargeback`
 }
 
@@ -227,10 +226,8 @@ func (p *paymentRefund) Run(c *cli.Context) error {
 		if err != nil {
 			return s.ExplainError(err)
 		}
-		warnOfUnknownBenefits(ctx, c, s, res.GetPayment().GetOrderId(), req.GetLines())
 		if res.GetDeferred() && !c.JSON {
-			c.Printf("stored: it will be applied once the payment has succeeded; a case is open until then (coffer case list)\n" +
-				"if you reported the payment with \"coffer order commit\", use \"coffer order reverse-payment\" instead\n\n")
+			c.Printf("stored: it will be applied once the payment has succeeded; a case is open until then (coffer case list)\n\n")
 		}
 		return printPayment(c, res, res.GetPayment(), res.GetReplayed() && !res.GetDeferred())
 	})

@@ -121,7 +121,6 @@ func workflowLimits(src constReader) []limitGroup {
 		{"Payments of an order", count(payment.MaxPerOrder)},
 		{"Parts of a split payment", count(payment.MaxParts)},
 		{"Refunds of a payment, excluding chargebacks", count(payment.MaxRefunds)},
-		{"Benefits in a refund or chargeback", count(payment.MaxRefundLines)},
 		{"Distinct reports that a payment keeps", count(payment.MaxReports)},
 		{"Statement bookings of a payment", count(payment.MaxBooked)},
 		{"Days that a statement covers", count(payment.MaxDays)},
@@ -157,7 +156,6 @@ func workflowLimits(src constReader) []limitGroup {
 	}}, {"Facts", []limit{
 		{"Facts in one call", count(fact.MaxBatch)},
 		{"Facts of an order", count(fact.MaxPerOrder)},
-		{"Lines of a fact", count(fact.MaxLines)},
 	}}, {"Approvals", []limit{
 		{"Rules of a policy", count(approval.MaxRules)},
 		{"Approvals that a rule requires", count(approval.MaxPeople)},

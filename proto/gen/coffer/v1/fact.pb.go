@@ -27,40 +27,30 @@ type FactKind int32
 
 const (
 	FactKind_FACT_KIND_UNSPECIFIED FactKind = 0
-	// Spends the revision that the payment bought; see NewFact.revision. For an order without revisions, it commits the
-	// held benefits; see NewFact.attempt. If the fact has lines, it commits their amounts and leaves the remainder held
-	// for other payments. Released and expired holds follow the budget's late_commit policy.
-	//
-	// If the order has a total, a fact without lines must have revision, amount_minor and reference_id.
+	// Spends the revision that the payment bought. It requires revision, amount_minor and reference_id. Released and
+	// expired holds follow the budget's late_commit policy.
 	FactKind_FACT_KIND_PAYMENT_SUCCEEDED FactKind = 1
-	// The payment has failed for good. Releases the holds of its revision, unless another payment covers them or has paid
-	// part of them; a later revision stays held. For an order without revisions, a fact without lines affects only holds
-	// that existed when it was received. A line that arrives before its Reserve leaves a tombstone, which rejects that
-	// Reserve.
+	// The payment has failed for good. Releases the holds of its revision, unless another payment may still buy it. A
+	// later revision stays held.
 	FactKind_FACT_KIND_PAYMENT_FAILED FactKind = 2
-	// Releases the holds, then stays pending until any paid amount is refunded. A line that arrives before its Reserve
-	// leaves a tombstone, which rejects that Reserve.
+	// Releases the order as ReleaseOrder does, once no registered payment may still need its holds. If the order is paid,
+	// the fact stays pending until the order is refunded.
 	FactKind_FACT_KIND_ORDER_CANCELLED FactKind = 3
-	// Refunds the amounts in the fact's lines.
+	// Records that amount_minor of payment_id has gone back, as a payout does. reference_id is the refund's id. Report
+	// returned goods with RefundOrder.
 	FactKind_FACT_KIND_REFUND_SUCCEEDED FactKind = 4
-	// Undoes the refund identified by reference_id.
-	//
-	// Report each failed refund that you do not send again. A registered refund that fails after a fact has returned its
-	// benefit normally opens REVERSED_NOT_REFUNDED, whose repair undoes that refund. No case opens if another refund has
-	// since returned the rest of the benefit, or if later registered refunds that name no benefit add up to the failed
-	// amount, because they look like the same refund. If a repair has already undone the failed refund, those refunds
-	// open REFUND_NOT_REVERSED. If they were for something else, report the failure instead of repairing that case.
+	// Undoes the refund or reversal identified by reference_id, and waits for it if it has not arrived yet.
 	FactKind_FACT_KIND_REFUND_CANCELLED FactKind = 5
 	// Marks a job as delivered, and reclaims its refunded charge or released hold. While credits are held, the fact waits
 	// for the settlement.
 	FactKind_FACT_KIND_JOB_SUCCEEDED FactKind = 6
 	// Refunds a job's charge or releases its hold. It has no effect once the job is delivered.
 	FactKind_FACT_KIND_JOB_FAILED FactKind = 7
-	// Declares that no further payment will follow, and releases the remainder of partly paid benefits. For a benefit
-	// that is entirely unpaid, the fact waits for a payment or for the hold to end.
+	// Declares that no further payment will follow, and releases the unpaid edit of a paid order. If the order is unpaid,
+	// the fact waits for a payment or for the holds to end.
 	FactKind_FACT_KIND_ORDER_COMPLETED FactKind = 8
 	// The payment was refused, and the customer may try again under the same id. The holds last until they expire. It has
-	// no lines, and no effect once the payment has succeeded.
+	// no effect once the payment has succeeded.
 	FactKind_FACT_KIND_PAYMENT_DECLINED FactKind = 9
 	// A payment has gone back, as in ReversePayment. reference_id is the reversal's id, and payment_id and wallets are
 	// required. REFUND_CANCELLED undoes it.
@@ -195,15 +185,12 @@ func (FactState) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_fact_proto_rawDescGZIP(), []int{1}
 }
 
+// A benefit that a fact or a registered refund has listed before release 0.11.0.
 type FactLine struct {
-	state      protoimpl.MessageState `protogen:"open.v1"`
-	BenefitKey string                 `protobuf:"bytes,1,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
-	// The attempt of this benefit. Defaults to the fact's attempt. A refund that names the benefit only once applies to
-	// the attempt that was paid, unless it names a committed attempt above 1.
-	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Required for a refund. For a payment, the part of the benefit that was paid, which must be positive. Without it, the
-	// entire hold was paid, and a stored fact shows 0.
-	AmountMinor   *int64 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	BenefitKey    string                 `protobuf:"bytes,1,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
+	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	AmountMinor   *int64                 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -269,33 +256,20 @@ type NewFact struct {
 	OrderId string `protobuf:"bytes,4,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// The payment id or refund id.
 	ReferenceId string `protobuf:"bytes,5,opt,name=reference_id,json=referenceId,proto3" json:"reference_id,omitempty"`
-	// For a job, the attempt number, which defaults to 1. For an order, the default attempt of the fact's lines.
-	//
-	// Attempts are numbered per benefit, so in a fact without lines, 0 and 1 both mean "unspecified". A higher value
-	// selects that attempt of each benefit that has it. For all other benefits of an order without revisions, the server
-	// selects the attempt as follows.
-	//
-	// The success of a payment registered with StartPayment applies to the holds recorded when the payment started, and
-	// to later holds.
-	//
-	// Any other success applies to the attempt that holds money. A benefit that the caller released follows late_commit
-	// only if the order holds nothing else and nothing was reserved for it afterwards.
-	//
-	// A refund applies to the attempt that was paid.
+	// For a job, the attempt number, which defaults to 1.
 	Attempt uint32 `protobuf:"varint,6,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// The benefits that the fact applies to, up to 128. If empty, the fact applies to the order's benefits, also up to
-	// 128. Must be empty for a job.
+	// Must be empty, except in the duplicate of a stored fact that has lines.
 	Lines []*FactLine `protobuf:"bytes,7,rep,name=lines,proto3" json:"lines,omitempty"`
-	// If set, must match the currency of the reservations.
+	// The currency of amount_minor, or of the charge.
 	Currency string `protobuf:"bytes,8,opt,name=currency,proto3" json:"currency,omitempty"`
-	// For the success, failure or decline of a payment, the revision of the order that it is for. It cannot be combined
-	// with lines. 0 means the one that was current when the server first heard of the payment. The fact waits for a
+	// For the success, failure or decline of a payment, the revision of the order that it is for. A success requires it.
+	// Otherwise 0 means the one that was current when the server first heard of the payment. The fact waits for a
 	// revision that has not arrived yet.
 	Revision uint64 `protobuf:"varint,9,opt,name=revision,proto3" json:"revision,omitempty"`
 	// The amount of a payment that has succeeded, or what a refund or a reversal gives back of payment_id. A success
-	// with an amount requires reference_id, and cannot have lines.
+	// with an amount requires reference_id.
 	AmountMinor *int64 `protobuf:"varint,10,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
-	// The payment that a reversal, or a refund with amount_minor, gives back.
+	// The payment that a refund or a reversal gives back.
 	PaymentId string `protobuf:"bytes,11,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
 	// For a reversal, whether gift cards and store credit return.
 	Wallets ReversalWallets `protobuf:"varint,12,opt,name=wallets,proto3,enum=coffer.v1.ReversalWallets" json:"wallets,omitempty"`

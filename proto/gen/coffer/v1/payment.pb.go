@@ -373,15 +373,7 @@ type StartPaymentRequest struct {
 	Currency    string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The payment channel. A channel that is not configured uses the default settings and cannot be queried.
 	Channel string `protobuf:"bytes,5,opt,name=channel,proto3" json:"channel,omitempty"`
-	// Only for orders that do not use HoldOrder, and usually omitted. The payment covers the current attempt of each
-	// benefit when the payment started, and any holds that arrive later. Benefits that the caller had already released or
-	// replaced are not covered.
-	//
-	// Attempts are numbered per benefit, so 0 and 1 both mean "unspecified". A higher value selects that attempt of each
-	// benefit that has it; the other benefits are selected as usual.
-	//
-	// To leave out an ended hold, release it first, even if the release is rejected. Replacing a benefit after the start
-	// opens a case: commit or release the new hold, and then call ResolveFact.
+	// Leave it out. It has no effect, except that a retry must have the same value.
 	Attempt uint32 `protobuf:"varint,6,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// For an order that is paid in parts, such as card and store balance, the name of this part. The parts field is the
 	// number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
@@ -396,9 +388,8 @@ type StartPaymentRequest struct {
 	Supersedes string `protobuf:"bytes,9,opt,name=supersedes,proto3" json:"supersedes,omitempty"`
 	// True if the payment is not being sent yet because the customer must act first.
 	NotSent bool `protobuf:"varint,10,opt,name=not_sent,json=notSent,proto3" json:"not_sent,omitempty"`
-	// The revision of the order that the payment buys. Required if the order has a total. Otherwise 0 means the current
-	// one, or the first if there is none yet. A revision below the payment's, or an earlier one that is no longer held, is
-	// rejected with STALE_REVISION.
+	// The revision of the order that the payment buys. Required once the order is held; until then, 0 means the first. A
+	// revision below the payment's, or an earlier one that is no longer held, is rejected with STALE_REVISION.
 	Revision uint64 `protobuf:"varint,11,opt,name=revision,proto3" json:"revision,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
@@ -1147,7 +1138,7 @@ type RefundPaymentRequest struct {
 	RefundId  string                 `protobuf:"bytes,2,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
 	// The amount to refund. It must be positive. Without it, the entire remaining amount is refunded.
 	AmountMinor *int64 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
-	// The benefits to refund with the payment, each with its amount. If empty, no benefits are refunded.
+	// Must be empty, except in the retry of a stored refund that has lines.
 	Lines []*FactLine `protobuf:"bytes,4,rep,name=lines,proto3" json:"lines,omitempty"`
 	// True for a chargeback, where the channel has already taken the money back.
 	Chargeback    bool `protobuf:"varint,5,opt,name=chargeback,proto3" json:"chargeback,omitempty"`

@@ -3181,6 +3181,9 @@ class FactService(AsyncService):
     job results. Facts may be duplicated, late or out of order. Each fact is stored first and then translated into
     commands. A fact that cannot be applied yet stays pending, and becomes an exception if it is still pending at
     its deadline.
+
+    A fact applies to a whole order, or to a charge. A fact about reservations moves nothing, and becomes an
+    exception at once.
     """
 
     async def submit_facts(
@@ -3266,7 +3269,11 @@ class FactService(AsyncService):
 class PaymentService(AsyncService):
     """PaymentService tracks payments, including those whose outcome is unknown. It does not charge customers: the
     caller registers each payment that it sends to a payment channel and reports the channel's responses. Once an
-    outcome is known, the server commits, releases or refunds the order's benefits.
+    outcome is known, the server commits or releases the order.
+
+    ReportPayment, RefundPayment and SettlePayment reject a payment that only CommitOrder or a fact has reported,
+    with PAYMENT_ILLEGAL_STATE. Send its refund to ReservationService.RefundOrder, and its chargeback to
+    ReversePayment.
     """
 
     async def start_payment(
@@ -3292,7 +3299,8 @@ class PaymentService(AsyncService):
         A call with a higher revision moves a payment that has no outcome yet. If the payment waits for the
         customer, that call may also change amount_minor and not_sent.
 
-        Nothing stays held for a payment until it is registered, so repeat an unanswered call.
+        Nothing stays held for a payment until it is registered, so repeat an unanswered call. An id that has
+        reservations in place of an order is rejected with ILLEGAL_STATE.
 
         payment_id: The merchant's reference. Send it to the channel with every try, because status queries identify
         the payment by this id.
@@ -3300,15 +3308,7 @@ class PaymentService(AsyncService):
         channel: The payment channel. A channel that is not configured uses the default settings and cannot be
         queried.
 
-        attempt: Only for orders that do not use HoldOrder, and usually omitted. The payment covers the current
-        attempt of each benefit when the payment started, and any holds that arrive later. Benefits that the caller
-        had already released or replaced are not covered.
-
-        Attempts are numbered per benefit, so 0 and 1 both mean "unspecified". A higher value selects that attempt
-        of each benefit that has it; the other benefits are selected as usual.
-
-        To leave out an ended hold, release it first, even if the release is rejected. Replacing a benefit after the
-        start opens a case: commit or release the new hold, and then call ResolveFact.
+        attempt: Leave it out. It has no effect, except that a retry must have the same value.
 
         part: For an order that is paid in parts, such as card and store balance, the name of this part. The parts
         field is the number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
@@ -3323,9 +3323,9 @@ class PaymentService(AsyncService):
 
         not_sent: True if the payment is not being sent yet because the customer must act first.
 
-        revision: The revision of the order that the payment buys. Required if the order has a total. Otherwise 0
-        means the current one, or the first if there is none yet. A revision below the payment's, or an earlier one
-        that is no longer held, is rejected with STALE_REVISION.
+        revision: The revision of the order that the payment buys. Required once the order is held; until then, 0
+        means the first. A revision below the payment's, or an earlier one that is no longer held, is rejected with
+        STALE_REVISION.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -3392,12 +3392,11 @@ class PaymentService(AsyncService):
     ) -> messages.RefundPaymentResponse:
         """RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
 
-        It is only for payments registered with StartPayment. For the chargeback of any other payment, call
-        ReservationService.ReversePayment. The refund of a failed payment is rejected.
+        It moves only money, so report returned goods with ReservationService.RefundOrder. The refund of a failed
+        payment is rejected.
 
-        A refund or chargeback can arrive before the payment's success. If the order has a total and is not
-        cancelled, the payment still spends its benefits, and the refund applies afterwards. Any other order stays
-        unpaid if all the money is back, and its holds return.
+        A refund or chargeback can arrive before the payment's success. Unless the order is cancelled, the payment
+        still spends its benefits, and the refund applies afterwards.
 
         If you refund a duplicate payment, use the same id here and in ReversePayment, and report the result, so
         that statements match the refund. The case PART_PAID_TWICE closes with the order's next reconciliation.
@@ -3405,7 +3404,7 @@ class PaymentService(AsyncService):
         amount_minor: The amount to refund. It must be positive. Without it, the entire remaining amount is
         refunded.
 
-        lines: The benefits to refund with the payment, each with its amount. If empty, no benefits are refunded.
+        lines: Must be empty, except in the retry of a stored refund that has lines.
 
         chargeback: True for a chargeback, where the channel has already taken the money back.
         """

@@ -3857,41 +3857,30 @@ class RejectResponse(TypedDict):
 
 FactKind = Literal[
     "FACT_KIND_UNSPECIFIED",
-    # Spends the revision that the payment bought; see NewFact.revision. For an order without revisions, it commits
-    # the held benefits; see NewFact.attempt. If the fact has lines, it commits their amounts and leaves the
-    # remainder held for other payments. Released and expired holds follow the budget's late_commit policy.
-    #
-    # If the order has a total, a fact without lines must have revision, amount_minor and reference_id.
+    # Spends the revision that the payment bought. It requires revision, amount_minor and reference_id. Released and
+    # expired holds follow the budget's late_commit policy.
     "FACT_KIND_PAYMENT_SUCCEEDED",
-    # The payment has failed for good. Releases the holds of its revision, unless another payment covers them or has
-    # paid part of them; a later revision stays held. For an order without revisions, a fact without lines affects
-    # only holds that existed when it was received. A line that arrives before its Reserve leaves a tombstone, which
-    # rejects that Reserve.
+    # The payment has failed for good. Releases the holds of its revision, unless another payment may still buy it.
+    # A later revision stays held.
     "FACT_KIND_PAYMENT_FAILED",
-    # Releases the holds, then stays pending until any paid amount is refunded. A line that arrives before its
-    # Reserve leaves a tombstone, which rejects that Reserve.
+    # Releases the order as ReleaseOrder does, once no registered payment may still need its holds. If the order is
+    # paid, the fact stays pending until the order is refunded.
     "FACT_KIND_ORDER_CANCELLED",
-    # Refunds the amounts in the fact's lines.
+    # Records that amount_minor of payment_id has gone back, as a payout does. reference_id is the refund's id.
+    # Report returned goods with RefundOrder.
     "FACT_KIND_REFUND_SUCCEEDED",
-    # Undoes the refund identified by reference_id.
-    #
-    # Report each failed refund that you do not send again. A registered refund that fails after a fact has returned
-    # its benefit normally opens REVERSED_NOT_REFUNDED, whose repair undoes that refund. No case opens if another
-    # refund has since returned the rest of the benefit, or if later registered refunds that name no benefit add up
-    # to the failed amount, because they look like the same refund. If a repair has already undone the failed
-    # refund, those refunds open REFUND_NOT_REVERSED. If they were for something else, report the failure instead of
-    # repairing that case.
+    # Undoes the refund or reversal identified by reference_id, and waits for it if it has not arrived yet.
     "FACT_KIND_REFUND_CANCELLED",
     # Marks a job as delivered, and reclaims its refunded charge or released hold. While credits are held, the fact
     # waits for the settlement.
     "FACT_KIND_JOB_SUCCEEDED",
     # Refunds a job's charge or releases its hold. It has no effect once the job is delivered.
     "FACT_KIND_JOB_FAILED",
-    # Declares that no further payment will follow, and releases the remainder of partly paid benefits. For a
-    # benefit that is entirely unpaid, the fact waits for a payment or for the hold to end.
+    # Declares that no further payment will follow, and releases the unpaid edit of a paid order. If the order is
+    # unpaid, the fact waits for a payment or for the holds to end.
     "FACT_KIND_ORDER_COMPLETED",
     # The payment was refused, and the customer may try again under the same id. The holds last until they expire.
-    # It has no lines, and no effect once the payment has succeeded.
+    # It has no effect once the payment has succeeded.
     "FACT_KIND_PAYMENT_DECLINED",
     # A payment has gone back, as in ReversePayment. reference_id is the reversal's id, and payment_id and wallets
     # are required. REFUND_CANCELLED undoes it.
@@ -3907,12 +3896,10 @@ FactKind = Literal[
 
 
 class FactLine(TypedDict, total=False):
+    """A benefit that a fact or a registered refund has listed before release 0.11.0.
+    """
     benefit_key: str
-    #: The attempt of this benefit. Defaults to the fact's attempt. A refund that names the benefit only once
-    #: applies to the attempt that was paid, unless it names a committed attempt above 1.
     attempt: int
-    #: Required for a refund. For a payment, the part of the benefit that was paid, which must be positive. Without
-    #: it, the entire hold was paid, and a stored fact shows 0.
     amount_minor: int
 
 
@@ -3925,33 +3912,20 @@ class NewFact(TypedDict, total=False):
     order_id: str
     #: The payment id or refund id.
     reference_id: str
-    #: For a job, the attempt number, which defaults to 1. For an order, the default attempt of the fact's lines.
-    #:
-    #: Attempts are numbered per benefit, so in a fact without lines, 0 and 1 both mean "unspecified". A higher
-    #: value selects that attempt of each benefit that has it. For all other benefits of an order without revisions,
-    #: the server selects the attempt as follows.
-    #:
-    #: The success of a payment registered with StartPayment applies to the holds recorded when the payment started,
-    #: and to later holds.
-    #:
-    #: Any other success applies to the attempt that holds money. A benefit that the caller released follows
-    #: late_commit only if the order holds nothing else and nothing was reserved for it afterwards.
-    #:
-    #: A refund applies to the attempt that was paid.
+    #: For a job, the attempt number, which defaults to 1.
     attempt: int
-    #: The benefits that the fact applies to, up to 128. If empty, the fact applies to the order's benefits, also up
-    #: to 128. Must be empty for a job.
+    #: Must be empty, except in the duplicate of a stored fact that has lines.
     lines: List[FactLine]
-    #: If set, must match the currency of the reservations.
+    #: The currency of amount_minor, or of the charge.
     currency: str
-    #: For the success, failure or decline of a payment, the revision of the order that it is for. It cannot be
-    #: combined with lines. 0 means the one that was current when the server first heard of the payment. The fact
+    #: For the success, failure or decline of a payment, the revision of the order that it is for. A success
+    #: requires it. Otherwise 0 means the one that was current when the server first heard of the payment. The fact
     #: waits for a revision that has not arrived yet.
     revision: int
     #: The amount of a payment that has succeeded, or what a refund or a reversal gives back of payment_id. A
-    #: success with an amount requires reference_id, and cannot have lines.
+    #: success with an amount requires reference_id.
     amount_minor: int
-    #: The payment that a reversal, or a refund with amount_minor, gives back.
+    #: The payment that a refund or a reversal gives back.
     payment_id: str
     #: For a reversal, whether gift cards and store credit return.
     wallets: ReversalWallets

@@ -179,7 +179,8 @@ type PaymentServiceClient interface {
 	// A call with a higher revision moves a payment that has no outcome yet. If the payment waits for the customer, that
 	// call may also change amount_minor and not_sent.
 	//
-	// Nothing stays held for a payment until it is registered, so repeat an unanswered call.
+	// Nothing stays held for a payment until it is registered, so repeat an unanswered call. An id that has
+	// reservations in place of an order is rejected with ILLEGAL_STATE.
 	StartPayment(context.Context, *v1.StartPaymentRequest) (*v1.StartPaymentResponse, error)
 	// ReportPayment records a report about a payment or one of its refunds: a response, a callback, or a lost response.
 	// Reports may be duplicated, late or out of order. The standing field of the response shows how the report was
@@ -190,12 +191,11 @@ type PaymentServiceClient interface {
 	ReportPayment(context.Context, *v1.ReportPaymentRequest) (*v1.ReportPaymentResponse, error)
 	// RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
 	//
-	// It is only for payments registered with StartPayment. For the chargeback of any other payment, call
-	// ReservationService.ReversePayment. The refund of a failed payment is rejected.
+	// It moves only money, so report returned goods with ReservationService.RefundOrder. The refund of a failed payment
+	// is rejected.
 	//
-	// A refund or chargeback can arrive before the payment's success. If the order has a total and is not cancelled, the
-	// payment still spends its benefits, and the refund applies afterwards. Any other order stays unpaid if all the money
-	// is back, and its holds return.
+	// A refund or chargeback can arrive before the payment's success. Unless the order is cancelled, the payment still
+	// spends its benefits, and the refund applies afterwards.
 	//
 	// If you refund a duplicate payment, use the same id here and in ReversePayment, and report the result, so that
 	// statements match the refund. The case PART_PAID_TWICE closes with the order's next reconciliation.
@@ -261,7 +261,8 @@ type PaymentServiceHandler interface {
 	// A call with a higher revision moves a payment that has no outcome yet. If the payment waits for the customer, that
 	// call may also change amount_minor and not_sent.
 	//
-	// Nothing stays held for a payment until it is registered, so repeat an unanswered call.
+	// Nothing stays held for a payment until it is registered, so repeat an unanswered call. An id that has
+	// reservations in place of an order is rejected with ILLEGAL_STATE.
 	StartPayment(context.Context, *v1.StartPaymentRequest) (*v1.StartPaymentResponse, error)
 	// ReportPayment records a report about a payment or one of its refunds: a response, a callback, or a lost response.
 	// Reports may be duplicated, late or out of order. The standing field of the response shows how the report was
@@ -272,12 +273,11 @@ type PaymentServiceHandler interface {
 	ReportPayment(context.Context, *v1.ReportPaymentRequest) (*v1.ReportPaymentResponse, error)
 	// RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
 	//
-	// It is only for payments registered with StartPayment. For the chargeback of any other payment, call
-	// ReservationService.ReversePayment. The refund of a failed payment is rejected.
+	// It moves only money, so report returned goods with ReservationService.RefundOrder. The refund of a failed payment
+	// is rejected.
 	//
-	// A refund or chargeback can arrive before the payment's success. If the order has a total and is not cancelled, the
-	// payment still spends its benefits, and the refund applies afterwards. Any other order stays unpaid if all the money
-	// is back, and its holds return.
+	// A refund or chargeback can arrive before the payment's success. Unless the order is cancelled, the payment still
+	// spends its benefits, and the refund applies afterwards.
 	//
 	// If you refund a duplicate payment, use the same id here and in ReversePayment, and report the result, so that
 	// statements match the refund. The case PART_PAID_TWICE closes with the order's next reconciliation.

@@ -17,6 +17,8 @@ export const file_coffer_v1_fact: GenFile = /*@__PURE__*/
   fileDesc("ChRjb2ZmZXIvdjEvZmFjdC5wcm90bxIJY29mZmVyLnYxIlwKCEZhY3RMaW5lEhMKC2JlbmVmaXRfa2V5GAEgASgJEg8KB2F0dGVtcHQYAiABKA0SGQoMYW1vdW50X21pbm9yGAMgASgDSACIAQFCDwoNX2Ftb3VudF9taW5vciLUAgoHTmV3RmFjdBIOCgZzb3VyY2UYASABKAkSEAoIZXZlbnRfaWQYAiABKAkSIQoEa2luZBgDIAEoDjITLmNvZmZlci52MS5GYWN0S2luZBIQCghvcmRlcl9pZBgEIAEoCRIUCgxyZWZlcmVuY2VfaWQYBSABKAkSDwoHYXR0ZW1wdBgGIAEoDRIiCgVsaW5lcxgHIAMoCzITLmNvZmZlci52MS5GYWN0TGluZRIQCghjdXJyZW5jeRgIIAEoCRIQCghyZXZpc2lvbhgJIAEoBBIZCgxhbW91bnRfbWlub3IYCiABKANIAIgBARISCgpwYXltZW50X2lkGAsgASgJEisKB3dhbGxldHMYDCABKA4yGi5jb2ZmZXIudjEuUmV2ZXJzYWxXYWxsZXRzEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJQg8KDV9hbW91bnRfbWlub3IiWgoKRmFjdEVmZmVjdBInCglvcGVyYXRpb24YASABKA4yFC5jb2ZmZXIudjEuT3BlcmF0aW9uEiMKB291dGNvbWUYAiABKAsyEi5jb2ZmZXIudjEuT3V0Y29tZSL6AgoERmFjdBIgCgRmYWN0GAEgASgLMhIuY29mZmVyLnYxLk5ld0ZhY3QSIwoFc3RhdGUYAiABKA4yFC5jb2ZmZXIudjEuRmFjdFN0YXRlEg4KBnJlYXNvbhgDIAEoCRIMCgRjb2RlGAQgASgJEjAKDHJlY2VpdmVfdGltZRgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLwoLc2V0dGxlX3RpbWUYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEjEKDWRlYWRsaW5lX3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGR1ZV90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBINCgV0cmllcxgJIAEoDRImCgdlZmZlY3RzGAogAygLMhUuY29mZmVyLnYxLkZhY3RFZmZlY3QSEgoKcmVzb2x1dGlvbhgLIAEoCSI3ChJTdWJtaXRGYWN0c1JlcXVlc3QSIQoFZmFjdHMYASADKAsyEi5jb2ZmZXIudjEuTmV3RmFjdCJEChNTdWJtaXRGYWN0c1Jlc3BvbnNlEi0KB3Jlc3VsdHMYASADKAsyHC5jb2ZmZXIudjEuU3VibWl0RmFjdHNSZXN1bHQiiQEKEVN1Ym1pdEZhY3RzUmVzdWx0Eh8KBGZhY3QYASABKAsyDy5jb2ZmZXIudjEuRmFjdEgAEicKBWVycm9yGAIgASgLMhYuY29mZmVyLnYxLkVycm9yRGV0YWlsSAASEAoIcmVwbGF5ZWQYAyABKAgSDgoGcmVnaW9uGAQgASgJQggKBnJlc3VsdCIyCg5HZXRGYWN0UmVxdWVzdBIOCgZzb3VyY2UYASABKAkSEAoIZXZlbnRfaWQYAiABKAkiMAoPR2V0RmFjdFJlc3BvbnNlEh0KBGZhY3QYASABKAsyDy5jb2ZmZXIudjEuRmFjdCJeChBMaXN0RmFjdHNSZXF1ZXN0EiMKBXN0YXRlGAEgASgOMhQuY29mZmVyLnYxLkZhY3RTdGF0ZRIRCglwYWdlX3NpemUYAiABKAUSEgoKcGFnZV90b2tlbhgDIAEoCSJMChFMaXN0RmFjdHNSZXNwb25zZRIeCgVmYWN0cxgBIAMoCzIPLmNvZmZlci52MS5GYWN0EhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSI0ChBSZXRyeUZhY3RSZXF1ZXN0Eg4KBnNvdXJjZRgBIAEoCRIQCghldmVudF9pZBgCIAEoCSIyChFSZXRyeUZhY3RSZXNwb25zZRIdCgRmYWN0GAEgASgLMg8uY29mZmVyLnYxLkZhY3QiRgoSUmVzb2x2ZUZhY3RSZXF1ZXN0Eg4KBnNvdXJjZRgBIAEoCRIQCghldmVudF9pZBgCIAEoCRIOCgZyZWFzb24YAyABKAkiRgoTUmVzb2x2ZUZhY3RSZXNwb25zZRIdCgRmYWN0GAEgASgLMg8uY29mZmVyLnYxLkZhY3QSEAoIcmVwbGF5ZWQYAiABKAgqswMKCEZhY3RLaW5kEhkKFUZBQ1RfS0lORF9VTlNQRUNJRklFRBAAEh8KG0ZBQ1RfS0lORF9QQVlNRU5UX1NVQ0NFRURFRBABEhwKGEZBQ1RfS0lORF9QQVlNRU5UX0ZBSUxFRBACEh0KGUZBQ1RfS0lORF9PUkRFUl9DQU5DRUxMRUQQAxIeChpGQUNUX0tJTkRfUkVGVU5EX1NVQ0NFRURFRBAEEh4KGkZBQ1RfS0lORF9SRUZVTkRfQ0FOQ0VMTEVEEAUSGwoXRkFDVF9LSU5EX0pPQl9TVUNDRUVERUQQBhIYChRGQUNUX0tJTkRfSk9CX0ZBSUxFRBAHEh0KGUZBQ1RfS0lORF9PUkRFUl9DT01QTEVURUQQCBIeChpGQUNUX0tJTkRfUEFZTUVOVF9ERUNMSU5FRBAJEh4KGkZBQ1RfS0lORF9QQVlNRU5UX1JFVkVSU0VEEAoSHgoaRkFDVF9LSU5EX09SREVSX1VOQkFMQU5DRUQQCxIYChRGQUNUX0tJTkRfT1JERVJfT1dFUxAMEh4KGkZBQ1RfS0lORF9PUkRFUl9UT19DT0xMRUNUEA0qigEKCUZhY3RTdGF0ZRIaChZGQUNUX1NUQVRFX1VOU1BFQ0lGSUVEEAASFgoSRkFDVF9TVEFURV9QRU5ESU5HEAESFgoSRkFDVF9TVEFURV9BUFBMSUVEEAISGAoURkFDVF9TVEFURV9FWENFUFRJT04QAxIXChNGQUNUX1NUQVRFX1JFU09MVkVEEAQyhQMKC0ZhY3RTZXJ2aWNlEkwKC1N1Ym1pdEZhY3RzEh0uY29mZmVyLnYxLlN1Ym1pdEZhY3RzUmVxdWVzdBoeLmNvZmZlci52MS5TdWJtaXRGYWN0c1Jlc3BvbnNlEkUKB0dldEZhY3QSGS5jb2ZmZXIudjEuR2V0RmFjdFJlcXVlc3QaGi5jb2ZmZXIudjEuR2V0RmFjdFJlc3BvbnNlIgOQAgESSwoJTGlzdEZhY3RzEhsuY29mZmVyLnYxLkxpc3RGYWN0c1JlcXVlc3QaHC5jb2ZmZXIudjEuTGlzdEZhY3RzUmVzcG9uc2UiA5ACARJGCglSZXRyeUZhY3QSGy5jb2ZmZXIudjEuUmV0cnlGYWN0UmVxdWVzdBocLmNvZmZlci52MS5SZXRyeUZhY3RSZXNwb25zZRJMCgtSZXNvbHZlRmFjdBIdLmNvZmZlci52MS5SZXNvbHZlRmFjdFJlcXVlc3QaHi5jb2ZmZXIudjEuUmVzb2x2ZUZhY3RSZXNwb25zZUI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw", [file_coffer_v1_types, file_google_protobuf_timestamp]);
 
 /**
+ * A benefit that a fact or a registered refund has listed before release 0.11.0.
+ *
  * @generated from message coffer.v1.FactLine
  */
 export type FactLine = Message<"coffer.v1.FactLine"> & {
@@ -26,17 +28,11 @@ export type FactLine = Message<"coffer.v1.FactLine"> & {
   benefitKey: string;
 
   /**
-   * The attempt of this benefit. Defaults to the fact's attempt. A refund that names the benefit only once applies to
-   * the attempt that was paid, unless it names a committed attempt above 1.
-   *
    * @generated from field: uint32 attempt = 2;
    */
   attempt: number;
 
   /**
-   * Required for a refund. For a payment, the part of the benefit that was paid, which must be positive. Without it, the
-   * entire hold was paid, and a stored fact shows 0.
-   *
    * @generated from field: optional int64 amount_minor = 3;
    */
   amountMinor?: bigint | undefined;
@@ -85,42 +81,29 @@ export type NewFact = Message<"coffer.v1.NewFact"> & {
   referenceId: string;
 
   /**
-   * For a job, the attempt number, which defaults to 1. For an order, the default attempt of the fact's lines.
-   *
-   * Attempts are numbered per benefit, so in a fact without lines, 0 and 1 both mean "unspecified". A higher value
-   * selects that attempt of each benefit that has it. For all other benefits of an order without revisions, the server
-   * selects the attempt as follows.
-   *
-   * The success of a payment registered with StartPayment applies to the holds recorded when the payment started, and
-   * to later holds.
-   *
-   * Any other success applies to the attempt that holds money. A benefit that the caller released follows late_commit
-   * only if the order holds nothing else and nothing was reserved for it afterwards.
-   *
-   * A refund applies to the attempt that was paid.
+   * For a job, the attempt number, which defaults to 1.
    *
    * @generated from field: uint32 attempt = 6;
    */
   attempt: number;
 
   /**
-   * The benefits that the fact applies to, up to 128. If empty, the fact applies to the order's benefits, also up to
-   * 128. Must be empty for a job.
+   * Must be empty, except in the duplicate of a stored fact that has lines.
    *
    * @generated from field: repeated coffer.v1.FactLine lines = 7;
    */
   lines: FactLine[];
 
   /**
-   * If set, must match the currency of the reservations.
+   * The currency of amount_minor, or of the charge.
    *
    * @generated from field: string currency = 8;
    */
   currency: string;
 
   /**
-   * For the success, failure or decline of a payment, the revision of the order that it is for. It cannot be combined
-   * with lines. 0 means the one that was current when the server first heard of the payment. The fact waits for a
+   * For the success, failure or decline of a payment, the revision of the order that it is for. A success requires it.
+   * Otherwise 0 means the one that was current when the server first heard of the payment. The fact waits for a
    * revision that has not arrived yet.
    *
    * @generated from field: uint64 revision = 9;
@@ -129,14 +112,14 @@ export type NewFact = Message<"coffer.v1.NewFact"> & {
 
   /**
    * The amount of a payment that has succeeded, or what a refund or a reversal gives back of payment_id. A success
-   * with an amount requires reference_id, and cannot have lines.
+   * with an amount requires reference_id.
    *
    * @generated from field: optional int64 amount_minor = 10;
    */
   amountMinor?: bigint | undefined;
 
   /**
-   * The payment that a reversal, or a refund with amount_minor, gives back.
+   * The payment that a refund or a reversal gives back.
    *
    * @generated from field: string payment_id = 11;
    */
@@ -544,49 +527,39 @@ export enum FactKind {
   UNSPECIFIED = 0,
 
   /**
-   * Spends the revision that the payment bought; see NewFact.revision. For an order without revisions, it commits the
-   * held benefits; see NewFact.attempt. If the fact has lines, it commits their amounts and leaves the remainder held
-   * for other payments. Released and expired holds follow the budget's late_commit policy.
-   *
-   * If the order has a total, a fact without lines must have revision, amount_minor and reference_id.
+   * Spends the revision that the payment bought. It requires revision, amount_minor and reference_id. Released and
+   * expired holds follow the budget's late_commit policy.
    *
    * @generated from enum value: FACT_KIND_PAYMENT_SUCCEEDED = 1;
    */
   PAYMENT_SUCCEEDED = 1,
 
   /**
-   * The payment has failed for good. Releases the holds of its revision, unless another payment covers them or has paid
-   * part of them; a later revision stays held. For an order without revisions, a fact without lines affects only holds
-   * that existed when it was received. A line that arrives before its Reserve leaves a tombstone, which rejects that
-   * Reserve.
+   * The payment has failed for good. Releases the holds of its revision, unless another payment may still buy it. A
+   * later revision stays held.
    *
    * @generated from enum value: FACT_KIND_PAYMENT_FAILED = 2;
    */
   PAYMENT_FAILED = 2,
 
   /**
-   * Releases the holds, then stays pending until any paid amount is refunded. A line that arrives before its Reserve
-   * leaves a tombstone, which rejects that Reserve.
+   * Releases the order as ReleaseOrder does, once no registered payment may still need its holds. If the order is paid,
+   * the fact stays pending until the order is refunded.
    *
    * @generated from enum value: FACT_KIND_ORDER_CANCELLED = 3;
    */
   ORDER_CANCELLED = 3,
 
   /**
-   * Refunds the amounts in the fact's lines.
+   * Records that amount_minor of payment_id has gone back, as a payout does. reference_id is the refund's id. Report
+   * returned goods with RefundOrder.
    *
    * @generated from enum value: FACT_KIND_REFUND_SUCCEEDED = 4;
    */
   REFUND_SUCCEEDED = 4,
 
   /**
-   * Undoes the refund identified by reference_id.
-   *
-   * Report each failed refund that you do not send again. A registered refund that fails after a fact has returned its
-   * benefit normally opens REVERSED_NOT_REFUNDED, whose repair undoes that refund. No case opens if another refund has
-   * since returned the rest of the benefit, or if later registered refunds that name no benefit add up to the failed
-   * amount, because they look like the same refund. If a repair has already undone the failed refund, those refunds
-   * open REFUND_NOT_REVERSED. If they were for something else, report the failure instead of repairing that case.
+   * Undoes the refund or reversal identified by reference_id, and waits for it if it has not arrived yet.
    *
    * @generated from enum value: FACT_KIND_REFUND_CANCELLED = 5;
    */
@@ -608,8 +581,8 @@ export enum FactKind {
   JOB_FAILED = 7,
 
   /**
-   * Declares that no further payment will follow, and releases the remainder of partly paid benefits. For a benefit
-   * that is entirely unpaid, the fact waits for a payment or for the hold to end.
+   * Declares that no further payment will follow, and releases the unpaid edit of a paid order. If the order is unpaid,
+   * the fact waits for a payment or for the holds to end.
    *
    * @generated from enum value: FACT_KIND_ORDER_COMPLETED = 8;
    */
@@ -617,7 +590,7 @@ export enum FactKind {
 
   /**
    * The payment was refused, and the customer may try again under the same id. The holds last until they expire. It has
-   * no lines, and no effect once the payment has succeeded.
+   * no effect once the payment has succeeded.
    *
    * @generated from enum value: FACT_KIND_PAYMENT_DECLINED = 9;
    */
@@ -706,6 +679,9 @@ export const FactStateSchema: GenEnum<FactState> = /*@__PURE__*/
  * FactService ingests facts, which are events reported by other systems: payments, refunds, cancellations and job
  * results. Facts may be duplicated, late or out of order. Each fact is stored first and then translated into commands.
  * A fact that cannot be applied yet stays pending, and becomes an exception if it is still pending at its deadline.
+ *
+ * A fact applies to a whole order, or to a charge. A fact about reservations moves nothing, and becomes an exception at
+ * once.
  *
  * @generated from service coffer.v1.FactService
  */

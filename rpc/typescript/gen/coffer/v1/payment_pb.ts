@@ -53,15 +53,7 @@ export type StartPaymentRequest = Message<"coffer.v1.StartPaymentRequest"> & {
   channel: string;
 
   /**
-   * Only for orders that do not use HoldOrder, and usually omitted. The payment covers the current attempt of each
-   * benefit when the payment started, and any holds that arrive later. Benefits that the caller had already released or
-   * replaced are not covered.
-   *
-   * Attempts are numbered per benefit, so 0 and 1 both mean "unspecified". A higher value selects that attempt of each
-   * benefit that has it; the other benefits are selected as usual.
-   *
-   * To leave out an ended hold, release it first, even if the release is rejected. Replacing a benefit after the start
-   * opens a case: commit or release the new hold, and then call ResolveFact.
+   * Leave it out. It has no effect, except that a retry must have the same value.
    *
    * @generated from field: uint32 attempt = 6;
    */
@@ -100,9 +92,8 @@ export type StartPaymentRequest = Message<"coffer.v1.StartPaymentRequest"> & {
   notSent: boolean;
 
   /**
-   * The revision of the order that the payment buys. Required if the order has a total. Otherwise 0 means the current
-   * one, or the first if there is none yet. A revision below the payment's, or an earlier one that is no longer held, is
-   * rejected with STALE_REVISION.
+   * The revision of the order that the payment buys. Required once the order is held; until then, 0 means the first. A
+   * revision below the payment's, or an earlier one that is no longer held, is rejected with STALE_REVISION.
    *
    * @generated from field: uint64 revision = 11;
    */
@@ -488,7 +479,7 @@ export type RefundPaymentRequest = Message<"coffer.v1.RefundPaymentRequest"> & {
   amountMinor?: bigint | undefined;
 
   /**
-   * The benefits to refund with the payment, each with its amount. If empty, no benefits are refunded.
+   * Must be empty, except in the retry of a stored refund that has lines.
    *
    * @generated from field: repeated coffer.v1.FactLine lines = 4;
    */
@@ -1749,7 +1740,10 @@ export const ShownStateSchema: GenEnum<ShownState> = /*@__PURE__*/
 /**
  * PaymentService tracks payments, including those whose outcome is unknown. It does not charge customers: the caller
  * registers each payment that it sends to a payment channel and reports the channel's responses. Once an outcome is
- * known, the server commits, releases or refunds the order's benefits.
+ * known, the server commits or releases the order.
+ *
+ * ReportPayment, RefundPayment and SettlePayment reject a payment that only CommitOrder or a fact has reported, with
+ * PAYMENT_ILLEGAL_STATE. Send its refund to ReservationService.RefundOrder, and its chargeback to ReversePayment.
  *
  * @generated from service coffer.v1.PaymentService
  */
@@ -1761,7 +1755,8 @@ export const PaymentService: GenService<{
    * A call with a higher revision moves a payment that has no outcome yet. If the payment waits for the customer, that
    * call may also change amount_minor and not_sent.
    *
-   * Nothing stays held for a payment until it is registered, so repeat an unanswered call.
+   * Nothing stays held for a payment until it is registered, so repeat an unanswered call. An id that has
+   * reservations in place of an order is rejected with ILLEGAL_STATE.
    *
    * @generated from rpc coffer.v1.PaymentService.StartPayment
    */
@@ -1788,12 +1783,11 @@ export const PaymentService: GenService<{
   /**
    * RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
    *
-   * It is only for payments registered with StartPayment. For the chargeback of any other payment, call
-   * ReservationService.ReversePayment. The refund of a failed payment is rejected.
+   * It moves only money, so report returned goods with ReservationService.RefundOrder. The refund of a failed payment
+   * is rejected.
    *
-   * A refund or chargeback can arrive before the payment's success. If the order has a total and is not cancelled, the
-   * payment still spends its benefits, and the refund applies afterwards. Any other order stays unpaid if all the money
-   * is back, and its holds return.
+   * A refund or chargeback can arrive before the payment's success. Unless the order is cancelled, the payment still
+   * spends its benefits, and the refund applies afterwards.
    *
    * If you refund a duplicate payment, use the same id here and in ReversePayment, and report the result, so that
    * statements match the refund. The case PART_PAID_TWICE closes with the order's next reconciliation.
