@@ -167,23 +167,3 @@ func (p *planner) firstReport(binding *revision.Payment) (first *Row) {
 	}
 	return first
 }
-
-// Missing returns what the payment of a fact has bought and the ledger has not spent.
-func (v *View) Missing(f *Fact) []revision.Missing {
-	if !v.History.IsOrder() {
-		return nil
-	}
-	if f.Kind == OrderUnbalanced {
-		_, missing := v.standing().Problems().Missing()
-		return missing
-	}
-
-	binding := v.binding(f)
-	if binding == nil || f.Kind != PaymentSucceeded {
-		return nil
-	}
-	if problem := v.standing().Problems().OfPayment(binding); problem != nil {
-		return problem.Missing
-	}
-	return nil
-}
