@@ -24,9 +24,8 @@ func (w *whole) moneyAgrees() bool {
 	case w.explains(l.Paid - l.Refunded):
 		return true
 	default:
-		// The order does not know what a refund has paid back, so only the payments themselves can be compared.
-		refundUnknown := refundInFlight || w.standing.HasRefundWithoutAmount()
-		return refundUnknown && w.explains(l.Paid-w.refunded())
+		// The order does not know yet whether that refund succeeds, so only the payments themselves can be compared.
+		return refundInFlight && w.explains(l.Paid-w.refunded())
 	}
 }
 

@@ -80,8 +80,7 @@ func (w *whole) hasRefundWithoutPayment() bool {
 
 // hasNothingLeft reports whether the customer has everything back, or has never given anything.
 func (w *whole) hasNothingLeft() bool {
-	linesCameBack := w.spent() == nil && w.standing.HasRefundWithoutAmount()
-	return w.isUnpaid() || w.account.Total == 0 && w.spent() == nil || linesCameBack
+	return w.isUnpaid() || w.account.Total == 0 && w.spent() == nil
 }
 
 func (w *whole) compareRefunded() finding {
