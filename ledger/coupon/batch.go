@@ -94,7 +94,7 @@ func (s *BatchSpec) Normalize() *ledger.Rejection {
 	if s.Count < 1 || s.Count > MaxBatchCodes {
 		rej = ledger.Invalid("count", fmt.Sprint(s.Count), fmt.Sprintf("1 to %d", MaxBatchCodes), "is out of range")
 	}
-	return cmp.Or(ledger.CheckID("batch_id", s.ID), rej, s.Terms.check())
+	return cmp.Or(ledger.CheckID("batch_id", s.ID), rej, s.Terms.check(), s.Terms.checkNotice())
 }
 
 // ParsedPattern returns the pattern of a normalized spec. For an import, it returns a pattern that matches nothing.

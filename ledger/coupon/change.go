@@ -94,9 +94,6 @@ func (c *Code) setEnd(now, end time.Time) {
 	if c.Holder != "" || end.IsZero() {
 		c.ValidFor = 0
 	}
-	if end.IsZero() {
-		c.Notice = 0
-	}
 	if c.State == Expired && (end.IsZero() || end.After(now)) {
 		c.State = Active
 	}

@@ -64,12 +64,18 @@ func (t *Terms) check() *ledger.Rejection {
 		return outOfRange("valid_for", t.ValidFor, "0s to %s", MaxValidity)
 	case t.Notice < 0 || t.Notice > MaxValidity:
 		return outOfRange("notice", t.Notice, "0s to %s", MaxValidity)
-	case t.Notice > 0 && t.Ends.IsZero() && t.ValidFor == 0:
-		return ledger.Invalid("terms.notice", t.Notice.String(), "a notice with end_time or valid_for", "is set for a code that never expires")
 	case !t.Ends.IsZero() && !t.Ends.After(t.Starts):
 		return ledger.Invalid("terms.end_time", t.Ends.Format(time.RFC3339), "after "+t.Starts.Format(time.RFC3339), "is not after the start")
 	}
 	return checkSize("terms.payload", t.Payload, MaxPayloadBytes)
+}
+
+// checkNotice rejects a notice for new codes that never expire. A code that loses its end keeps its notice for the next.
+func (t *Terms) checkNotice() *ledger.Rejection {
+	if t.Notice > 0 && t.Ends.IsZero() && t.ValidFor == 0 {
+		return ledger.Invalid("terms.notice", t.Notice.String(), "a notice with end_time or valid_for", "is set for a code that never expires")
+	}
+	return nil
 }
 
 // checkNew rejects terms under which a new code would already have expired.
@@ -178,6 +184,9 @@ func Create(now time.Time, r *Request, id, text string, b *ledger.Budget, existi
 	c = &Code{Budget: r.Budget, ID: id, Text: text, Kind: kind, State: Active, Terms: r.Terms.withDefaults(kind), Holder: r.Holder, Created: now, Version: 1}
 	c.AllRegions, c.Copied, c.Paused = r.AllRegions, r.Copied, r.Paused
 	if rej = cmp.Or(ledger.CheckOptionalID("customer", r.Holder), c.check(), c.checkRegions(b)); rej != nil {
+		return nil, false, rej
+	}
+	if rej = c.checkNotice(); rej != nil && !r.Copied {
 		return nil, false, rej
 	}
 	switch e := existing; {

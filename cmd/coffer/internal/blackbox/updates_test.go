@@ -97,7 +97,7 @@ var updatingCommands = map[string]updating{
 	},
 	"code update": {
 		setUp: []string{
-			"campaign create C --currency USD", "code create C HELLO --uses 5 --per-customer 1 --fold --payload a --starts " + in2030 + " --ends " + in2040,
+			"campaign create C --currency USD", "code create C HELLO --uses 5 --per-customer 1 --fold --payload a --notice 24h --starts " + in2030 + " --ends " + in2040,
 		},
 		args: "HELLO", get: "code get HELLO",
 		changes: []string{
