@@ -207,6 +207,14 @@ func (in *rules) minimum(cell ruleCell) int64 {
 	return in.amount(cell, positive)
 }
 
+// rejectZero stops at a discount that takes nothing off, such as -0. An export that has lost its values looks like that.
+func (in *rules) rejectZero(d coupon.Discount, value ruleCell) {
+	wasRead := in.obstacle == nil && in.budgetErr == nil && len(in.row.problems) == 0
+	if wasRead && d.Percent == 0 && d.Amount == 0 && !d.FreeShipping {
+		in.reject(value, "is no discount")
+	}
+}
+
 // wooDiscount translates a coupon of WooCommerce.
 func wooDiscount(in *rules) (d coupon.Discount) {
 	// A coupon combines unless its owner has ticked this box.
@@ -224,7 +232,7 @@ func wooDiscount(in *rules) (d coupon.Discount) {
 	switch kind := in.take("discount_type").text; {
 	case value.text == "" && !d.FreeShipping:
 		in.row.failf("%s has no number, and the coupon has no free shipping; enter its value, or remove the row", value.heading)
-	case !isSet(value.text): // a coupon for free shipping has a type, too
+	case !isSet(value.text) && d.FreeShipping: // a coupon for free shipping has a type, too
 	case table.Among(kind, []string{"percent", "Percentage discount", "Cart % Discount"}):
 		d.Percent = in.percent(value, positive)
 	case table.Among(kind, []string{"fixed_cart", "Fixed cart discount", "Fixed basket discount", "Cart Discount"}):
@@ -232,6 +240,8 @@ func wooDiscount(in *rules) (d coupon.Discount) {
 	default:
 		in.refusef("%.40q is not a discount on the order", kind)
 	}
+
+	in.rejectZero(d, value)
 	return d
 }
 
@@ -264,6 +274,8 @@ func shopifyDiscount(in *rules) (d coupon.Discount) {
 	default:
 		in.reject(unit, "is unknown (allowed: percentage, fixed_amount)")
 	}
+
+	in.rejectZero(d, value)
 
 	// One column has both kinds of minimum: 3.0 is an amount, and 3 is a number of items.
 	minimum := in.take("Minimum Purchase Requirements")

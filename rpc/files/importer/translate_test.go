@@ -77,6 +77,10 @@ func TestTranslationReadsAValueOrStops(t *testing.T) {
 		shopify + "(7.50)" + amount:         "payload:{amount_minor:750}",
 		woo + "percent,10,FALSCH,,FALSCH,1": "payload:{percent:10}",
 
+		shopify + "-0" + percent:                      stops + `Value "-0" is no discount`,
+		shopify + "-0.00" + amount:                    stops + `Value "-0.00" is no discount`,
+		woo + "percent,-0,no,,,1":                     stops + `coupon_amount "-0" is no discount`,
+		woo + "fixed_cart,0,no,,,1":                   stops + `coupon_amount "0" is no discount`,
 		shopify + "ten" + percent:                     stops + `Value "ten"`,
 		shopify + "#VALUE!" + percent:                 stops + `Value "#VALUE!"`,
 		shopify + "1e1" + percent:                     stops + `Value "1e1"`,
