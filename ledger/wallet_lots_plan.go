@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,7 +18,7 @@ func setPlan(v *BudgetView, c *Command) BudgetDecision {
 	}
 
 	whole := c.withKeptTerms(p, v.Now)
-	if r := whole.checkGrantCommand(); r != nil {
+	if r := cmp.Or(whole.checkGrantCommand(), c.checkKeptPrice(p)); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 

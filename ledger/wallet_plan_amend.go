@@ -30,7 +30,7 @@ func (s PlanTerms) String() string {
 
 // withKeptTerms returns a SetPlan that states all terms, and takes those that c leaves out from p.
 //
-// A plan grants 300 credits for 5.00 until June, with a rollover of 100. A command that names only 400 credits must not
+// A plan grants 300 credits for 5.00 until June, with a rollover of 100. A command that names only a priority must not
 // make them free of charge, for ever and without a rollover.
 func (c *Command) withKeptTerms(p *Plan, now time.Time) *Command {
 	if !c.Terms.Amends {
@@ -62,4 +62,18 @@ func (c *Command) withKeptTerms(p *Plan, now time.Time) *Command {
 		t.Free, whole.Price = p.Free && stays(PlanFree), p.Price
 	}
 	return &whole
+}
+
+// checkKeptPrice rejects a new amount that would keep the price of the old one. If a plan of 300 credits for 5.00 became one
+// of 3,000 for 5.00, the books would show a tenth of the revenue for each credit.
+func (c *Command) checkKeptPrice(p *Plan) *Rejection {
+	keepsPrice := c.Terms.Amends && !c.Terms.Free && !c.Price.Stated()
+	if !keepsPrice || p.Price.Amount == 0 || c.Amount == p.Amount {
+		return nil
+	}
+
+	return &Rejection{
+		Code: InvalidArgument, Field: "price_minor", Message: "is required, because the plan has a price and its amount changes",
+		Instead: "state the price of the new amount, even if it stays the same",
+	}
 }

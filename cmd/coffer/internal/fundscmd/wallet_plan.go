@@ -39,7 +39,8 @@ type planSet struct {
 func (planSet) Help() string {
 	return `A new plan grants the current period in full, or starts at its anchor if that is in the
 future. For an existing plan, state the amount and the terms that change. They apply from
-the next period on, and the other terms stay.
+the next period on, and the other terms stay. If the plan has a price, a new amount
+requires --price.
 
 A monthly plan anchored on 31 January renews on 28 February and 31 March. If a new anchor
 leaves less than a tenth of a period before it, that time joins the next period. A longer
