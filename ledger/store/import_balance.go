@@ -52,6 +52,8 @@ type balanceImport struct {
 	previous *schema.Opening
 	// inferred is set if that record is from before format 5.
 	inferred bool
+	// namesCard is set if a new balance of store credit has the name of a gift card.
+	namesCard bool
 }
 
 func (o *OpeningBalance) key(version int) string {
@@ -89,6 +91,15 @@ func (m *importer) planBalance(r kv.Reader, o OpeningBalance, card *coupon.Recor
 	}
 	if err := w.awaitPrevious(previous); err != nil {
 		return nil, err
+	}
+
+	// A balance with a grant name may come from the export of that very card.
+	if isNewCredit := card == nil && version == 0 && w.Grant == ""; isNewCredit {
+		codes, _, err := r.Range(m.s.keys.CodesOf(w.Wallet, coupon.GiftCard).All(), kv.RangeOptions{Limit: 1}).Wait()
+		if err != nil {
+			return nil, err
+		}
+		w.namesCard = len(codes) > 0
 	}
 
 	if rej := m.planCommands(w, version); rej != nil {
@@ -329,6 +340,11 @@ func (m *importer) checkWallet(w *balanceImport, wallet *ledger.Budget) error {
 		return &ledger.Rejection{
 			Code: ledger.BudgetClosedCode, Field: "wallet", Value: name, Message: "is closed",
 			Instead: "remove the record; if the wallet was merged, void or grant the difference in its successor",
+		}
+	case w.namesCard: // whoever has the card's code could spend the customer's credit
+		return &ledger.Rejection{
+			Code: ledger.BudgetKindMismatch, Field: "wallet", Value: name, Message: "is a gift card",
+			Instead: "give store credit another wallet name; if the balance belongs to the card, add its code to the record",
 		}
 	case m.req.Update:
 		return w.checkExtension()

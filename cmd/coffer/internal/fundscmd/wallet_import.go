@@ -22,7 +22,8 @@ only with --column price=NAME, or from a file that has all columns of coffer exp
 
 Nothing is imported if any row has a problem. Repeating the command resumes it, and changes
 nothing after a complete run. With --update, a changed row replaces its opening balance, and a
-wallet that has other funds gets the balance on top. Approval rules apply to each grant.
+wallet that has other funds gets the balance on top. Store credit under the name of a gift card
+is refused. Approval rules apply to each grant.
 
 --missing spent empties the missing gift cards if the file lists gift cards, and the missing
 store credit if it lists store credit. Use it only with a complete export.
