@@ -26,6 +26,7 @@ const (
 	OmitsCodeType
 	OmitsPriceOfLine
 	OmitsCodeTypeOfBenefit
+	OmitsLines
 
 	// OmissionKinds is the number of kinds.
 	OmissionKinds
@@ -42,6 +43,8 @@ func (o Omission) Field() string {
 		return "payment_id"
 	case OmitsCodeType:
 		return "code_type"
+	case OmitsLines:
+		return "lines"
 	case OmitsPriceOfLine:
 		return fmt.Sprintf("lines[%d].price_minor", o.Item)
 	case OmitsCodeTypeOfBenefit:
@@ -114,6 +117,10 @@ func RefuseOmittedInHold(o Omission, last uint64) *Rejection {
 
 	case OmitsPriceOfLine:
 		return PriceRequired(field)
+
+	// Nothing would say what the order costs, so a payment of 0.01 would ship it.
+	case OmitsLines:
+		return Required(field, "the lines with their prices, or total_minor", "send the cart's lines (coffer order hold --item), or use Reserve for a discount alone")
 	}
 	return nil
 }

@@ -25,8 +25,7 @@ func Decide(v *View, c *Command) Decision {
 		}
 	}
 
-	// An order's revisions must learn of a change that has bypassed them.
-	d.Amends = v.Row.InCart && d.Attempt != nil && c.amendsCart(&d)
+	
 	return d
 }
 

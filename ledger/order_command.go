@@ -257,8 +257,8 @@ func (c *Command) checkCartBenefit(i int, units map[string]int64) *Rejection {
 		step = Command{Op: OpCommit, Key: step.Key, Quote: b.Quote}
 	}
 
-	// The quote of a cart with priced lines may have only funders.
-	if len(c.Order.Lines) > 0 && b.Quote != nil && len(b.Quote.Lines) == 0 {
+	// The quote of an order may have only funders.
+	if c.Order.Total != nil && b.Quote != nil && len(b.Quote.Lines) == 0 {
 		step.Quote = new(*b.Quote)
 		step.Quote.Lines = []QuoteLine{{ID: b.Key, Quantity: 1, Amount: b.Amount}}
 	}

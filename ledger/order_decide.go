@@ -3,8 +3,6 @@ package ledger
 import (
 	"fmt"
 	"time"
-
-	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
 )
 
 // Retarget redirects a refund, reinstatement or increase of a cart's benefit to the attempt that was paid. It does so
@@ -78,18 +76,6 @@ func decideInCart(v *View, c *Command) (Decision, bool) {
 // increased after its first increase expired.
 func (a *Attempt) heldAfterExpiry() bool {
 	return a.State == StateReserved && a.receipt(OpExpire, "") != nil
-}
-
-// amendsCart reports whether c, with the decision d, changes what a benefit costs from outside its order's commands.
-// A hold that lapses does not: the price that the customer pays still counts on the benefit.
-func (c *Command) amendsCart(d *Decision) bool {
-	switch {
-	case c.Step != nil:
-		return false
-	case c.Op == OpRelease:
-		return !ownid.Lapses(c.ID)
-	}
-	return d.Entry != nil && (c.Op == OpReserve || c.Op == OpCommit || c.Op == OpReclaim)
 }
 
 // unchanged returns the decision for a step that has already taken effect.

@@ -9,9 +9,9 @@ import (
 
 // RefundRequest says what a RefundOrder returns.
 type RefundRequest struct {
-	// Lines lists the units that come back. Each benefit returns what its quote allots to them.
+	// Lines lists the units that come back.
 	Lines []RefundLine
-	// Amounts is by benefit key. For a benefit that quotes one of the lines, it must be 0 or the lines' share.
+	// Amounts is by benefit key, and excludes Lines.
 	Amounts map[string]int64
 	// Everything refunds all that is still spent. With KeepWallets, that excludes what wallets have paid.
 	Everything, KeepWallets bool
@@ -199,27 +199,14 @@ func (c *Command) validateOrderRefund() *Rejection {
 	return (&Command{Lines: request.Lines}).validateReverse()
 }
 
-// PriceRefund returns the amount that the Reverse step c would refund of a paid attempt, or the reason why it would be
-// rejected. v needs only Row and, with a quote, Allocation. returned is the refund's breakdown by line.
-func (v *View) PriceRefund(c *Command) (amount int64, returned []QuoteLine, _ *Rejection) {
-	next, allocation := *v.Row.Attempt(c.Attempt), v.Allocation
-	if rejection := next.checkRefundable(c.Amount); rejection != nil {
+// CheckRefund returns the reason why the refund of an amount of a paid attempt would be rejected, or nil.
+func (r *Reservation) CheckRefund(attempt uint32, amount int64) *Rejection {
+	next := *r.Attempt(attempt)
+	if rejection := next.checkRefundable(amount); rejection != nil {
 		rejection.Currency = next.Leg.Currency
-		return 0, nil, rejection
+		return rejection
 	}
-	amount = c.Amount
-	if allocation != nil && !c.ZeroCost {
-		_, split, rejection := allocation.split(c, &next.Leg, originalShare)
-		if rejection != nil {
-			rejection.Field = "lines.quantity" // the step has only some of the request's lines
-			return 0, nil, rejection
-		}
-		amount = split.Amount()
-		for _, l := range split.Lines {
-			id := allocation.Quote.Lines[l.Index].ID
-			returned = append(returned, QuoteLine{ID: id, Quantity: l.Quantity, Amount: l.Amount()})
-		}
-	}
+
 	next.Leg.Reversed += amount
-	return amount, returned, checkReceiptLimit(v, c, &next)
+	return checkReceiptLimit(&View{Row: r}, &Command{Op: OpReverse, Attempt: attempt, Amount: amount}, &next)
 }

@@ -30,6 +30,11 @@ func (c cart) checkBenefit(b *ledger.CartBenefit) *ledger.Rejection {
 		return res.Archived()
 	}
 
+	// The 30 that a reservation has spent and refunded would count as a refund of the order's earlier revisions.
+	if c.order.History.IsOrder() && revision.IsForeign(res) && lastPaid(res) != nil {
+		return &ledger.Rejection{Code: ledger.IllegalState, Message: "its key belongs to a reservation", Instead: "use another benefit key"}
+	}
+
 	a := revision.Active(res)
 	if !c.continues(b, a) {
 		return c.checkRoom(b, res)

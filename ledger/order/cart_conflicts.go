@@ -89,7 +89,7 @@ func (c cart) pinned(res *ledger.Reservation, a *ledger.Attempt) bool {
 
 // codeElsewhere reports whether another benefit that satisfies match holds or has spent the code of b.
 func (c cart) codeElsewhere(b *ledger.CartBenefit, match func(*ledger.Reservation, *ledger.Attempt) bool) bool {
-	return slices.ContainsFunc(c.order.Benefits, func(res *ledger.Reservation) bool {
+	return slices.ContainsFunc(c.order.benefits(), func(res *ledger.Reservation) bool {
 		a := revision.Active(res)
 		return res.Key.Benefit != b.Key && a != nil && a.CodeID() == b.CodeID && match(res, a)
 	})

@@ -45,7 +45,7 @@ func (c cart) gross(b *ledger.CartBenefit) int64 {
 // grossNote tells the sender of an accepted HoldOrder which of its amounts were taken as gross.
 func grossNote(c call) string {
 	request := c.command.Order
-	if c.command.Op != ledger.OpHoldOrder || request.Net {
+	if c.command.Op != ledger.OpHoldOrder || request.Net || !c.History.IsOrder() {
 		return ""
 	}
 

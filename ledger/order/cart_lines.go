@@ -2,6 +2,7 @@ package order
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -9,8 +10,30 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-// wholeOrderLine is the only line of a benefit's own quote, if its order has priced lines.
+// wholeOrderLine is the only line of an order that states a total alone, and of the quote that a benefit of an order keeps.
 const wholeOrderLine = "order"
+
+// checkQuotes rejects a quote that divides a total alone. Validation has compared all others with the cart's lines.
+func (c cart) checkQuotes() *ledger.Rejection {
+	if !c.hasOnlyTotal() {
+		return nil
+	}
+
+	divides := func(l ledger.QuoteLine) bool { return l.ID != wholeOrderLine || l.Quantity != 1 }
+	for i, b := range c.benefits() {
+		if b.Quote != nil && slices.ContainsFunc(b.Quote.Lines, divides) {
+			r := ledger.Invalid(fmt.Sprintf("benefits[%d].quote.lines", i), "given", "none", "cannot divide a total that has no lines")
+			r.Instead = "send the lines of the order with their prices (coffer order hold --item)"
+			return r
+		}
+	}
+	return nil
+}
+
+func (c cart) hasOnlyTotal() bool {
+	lines := c.Command.Order.Lines
+	return len(lines) == 1 && lines[0].ID == wholeOrderLine && lines[0].Quantity == 1
+}
 
 // takeQuotedLines moves the lines of the cart's quotes into the change. The order's table is the only record of lines, so a
 // benefit keeps a quote only for its ID and its funders.
@@ -60,12 +83,18 @@ func (c cart) checkLines() *ledger.Rejection {
 	_, isEdit := h.Payments.LastPurchase()
 
 	switch {
-	case h.HasLines() && !c.hasLines() && !c.order.onTrial:
-		return ledger.Invalid("lines", "unset", "the lines that the customer keeps or adds", "is required, because the order was paid with priced lines")
+	case h.IsOrder() && !c.hasLines() && !c.order.onTrial:
+		return ledger.Invalid("lines", "unset", "the lines that the customer keeps or adds", "is required, because the ID belongs to an order")
 	case !c.hasLines():
 		return nil
 	case isEdit && !h.HasLines():
-		return ledger.Invalid("lines", "given", "none", "cannot be added to an order that was paid without priced lines")
+		r := ledger.Invalid("lines", "given", "none", "cannot be added to an ID that was paid without priced lines")
+		r.Instead = "hold the order under a new ID"
+		return r
+
+	// The total of 120 would exchange shoes and socks for one line, and their shares could not return any more.
+	case isEdit && c.hasOnlyTotal() && paid.Basket.Line(wholeOrderLine) == nil:
+		return ledger.Invalid("lines", "unset", "the lines that the customer keeps or adds", "is required, because the order was paid with priced lines")
 	case isEdit && c.Command.Order.Currency != paid.Price.Currency:
 		return revision.OtherCurrency(c.Command.Order.Currency, paid.Price)
 	}
@@ -172,7 +201,7 @@ func (c cart) payers(cost func(*ledger.Reservation) (int64, basket.Kind)) (benef
 		}
 	}
 
-	for _, res := range c.order.Benefits {
+	for _, res := range c.order.benefits() {
 		if c.requested(res.Key.Benefit) == nil {
 			add(basket.Benefit{}, res)
 		}

@@ -59,7 +59,7 @@ func (c cart) findRoom() (room int64, _ *ledger.Rejection) {
 // leastBenefits returns what the benefits pay of the total in any case: those that are fixed or omitted, and the paid
 // parts of the up-to ones.
 func (c cart) leastBenefits() (fixed, paidUpTo int64) {
-	for _, res := range c.order.Benefits {
+	for _, res := range c.order.benefits() {
 		switch b, a := c.requested(res.Key.Benefit), revision.Active(res); {
 		case b == nil && a != nil && c.paysTotal(a.Leg.Currency):
 			fixed += revision.NetSpent(a)
@@ -73,19 +73,3 @@ func (c cart) leastBenefits() (fixed, paidUpTo int64) {
 	return fixed, paidUpTo
 }
 
-// oldQuoteNote warns the sender of an edit that has raised the total and a quoted benefit, without a new quote. The old
-// lines would share what the benefit pays for the new ones.
-func oldQuoteNote(c call) string {
-	if c.command.Order.Total == nil || c.History.HasLines() || !c.History.Funding().RaisesTotal() {
-		return ""
-	}
-
-	for _, b := range c.command.Order.Benefits {
-		cost, a := c.History.Current().Cost(b.Key), revision.Active(c.benefit(b.Key))
-		raised := cost != nil && a != nil && revision.IsPaid(a) && cost.Amount > a.Leg.Committed
-		if raised && a.Quoted() && b.Quote == nil {
-			return "benefit " + ledger.Excerpt(b.Key) + " is raised without a new quote, so its earlier lines will share the increase"
-		}
-	}
-	return ""
-}

@@ -1,7 +1,7 @@
 package order
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -48,9 +48,8 @@ func amountOf(c *ledger.Command, number uint64) revision.Amount {
 
 // beginCommit checks a CommitOrder that can be rejected.
 func beginCommit(c call) (*Change, error) {
-	adopt(c.Order)
-	if isUnrecordedCommit(c) {
-		return beginUnrecordedCommit(c)
+	if !c.History.Started() {
+		return nil, commitNothing(c)
 	}
 
 	r, rejection := chooseRevision(c)
@@ -93,7 +92,7 @@ func checkSpend(c call, r *revision.Revision) (refusals refusalList) {
 
 	for _, b := range c.command.Order.Benefits {
 		if b.Quote != nil {
-			refusals.add(b.Key, checkCommitQuote(c.Order, r, b.Key, b.Quote))
+			refusals.add(b.Key, ledger.Invalid("quotes", "given", "none; send them with the revision", "cannot change priced lines"))
 		}
 	}
 	return refusals
@@ -116,52 +115,9 @@ func checkCost(c call, cost *revision.Cost) *ledger.Rejection {
 	return nil
 }
 
-// checkCommitQuote checks the quote that a CommitOrder brings for a benefit. That of a benefit which an earlier commit
-// has paid is ignored, so that a caller can always send all quotes.
-func checkCommitQuote(o *Order, r *revision.Revision, benefit string, q *ledger.Quote) *ledger.Rejection {
-	if r.Basket != nil {
-		return ledger.Invalid("quotes", "given", "none; send them with the revision", "cannot change priced lines")
-	}
-
-	cost := r.Cost(benefit)
-	if cost == nil || o.attempt(cost) == nil {
-		return checkQuoteOutsideCart(o.benefit(benefit))
-	}
-	if cost.State == revision.Spent {
-		return nil
-	}
-
-	// The caller may not know yet that an undo has added to the edit.
-	a := o.attempt(cost)
-	if checkQuoteSum(q, cost.Amount-cost.Refunded) != nil {
-		if rejection := checkQuoteSum(q, cost.Amount-cost.StillRefunded(a)); rejection != nil {
-			return rejection
-		}
-	}
-	return a.CheckRequote(q)
-}
-
-func checkQuoteOutsideCart(res *ledger.Reservation) *ledger.Rejection {
-	if a := revision.Latest(res); a != nil && a.Paid() {
-		return nil
-	}
-	return &ledger.Rejection{
-		Code: ledger.ReservationNotFound, Message: "it has a quote but is not in the cart",
-		Instead: "send quotes only for benefits that the order holds",
-	}
-}
-
-func checkQuoteSum(q *ledger.Quote, want int64) *ledger.Rejection {
-	got := sum(amountsOfLines(*q))
-	if got == want {
-		return nil
-	}
-	return ledger.Invalid("quote.lines", fmt.Sprint(got), fmt.Sprint(want), "is the sum of the lines, which must equal the benefit's amount")
-}
-
 // commitNote tells the sender of a CommitOrder that its payment is one too many, or has spent credits that were void.
 func commitNote(c call, standing revision.Standing) string {
-	if c.command.Op != ledger.OpCommitOrder || !c.History.Started() {
+	if c.command.Op != ledger.OpCommitOrder || !c.History.IsOrder() {
 		return ""
 	}
 
@@ -180,7 +136,6 @@ func commitNote(c call, standing revision.Standing) string {
 // reportSuccess runs a CommitOrder that reports a successful payment. Like a fact, it only tells the history, and then
 // does the work that this leaves.
 func reportSuccess(c call) (ledger.Result, error) {
-	adopt(c.Order)
 	h := c.History
 	m := successMessage(h, c.command)
 	m.Repair = c.beginsRepair
@@ -203,7 +158,7 @@ func reportSuccess(c call) (ledger.Result, error) {
 	standing := c.standing()
 	res := c.result(standing, replayed)
 	if p := h.Payment(m.ID); p != nil {
-		res.Order.Note = standing.Problems().OfPayment(p).Note()
+		res.Order.Note = cmp.Or(standing.Problems().OfPayment(p).Note(), foreignNote(standing))
 	}
 	return res, nil
 }

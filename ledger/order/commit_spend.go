@@ -30,11 +30,8 @@ func spendStep(o *Order, cost *revision.Cost) (step ledger.Command, needed bool)
 
 	step = o.step(ledger.OpCommit, o.benefit(cost.Benefit), a)
 	step.Step.Exact = true
-	quote, listsRefunded := quoteToApply(p, cost, a)
-	step.Quote = quote
-	if !listsRefunded {
-		step.Step.Refunded = cost.Refunded
-	}
+	step.Step.Refunded = cost.Refunded
+	step.Quote = quoteToApply(cost, a)
 
 	switch lacks, unspent := o.benefits().Lacks(cost); {
 	case unspent && isHeld(a):
@@ -55,48 +52,27 @@ func spendStep(o *Order, cost *revision.Cost) (step ledger.Command, needed bool)
 	return step, true
 }
 
-// quoteToApply returns the quote that the commit of a cost carries, or nil. The commit's own goes before the revision's.
-func quoteToApply(p *Change, cost *revision.Cost, a *ledger.Attempt) (q *ledger.Quote, listsRefunded bool) {
-	q, listsRefunded = cost.Quote, cost.Gross
-	if b := p.requested(cost.Benefit); b != nil && b.Quote != nil {
-		q, listsRefunded = withUndoneLines(b.Quote, cost, a)
-	}
+// quoteToApply returns the quote that the commit of a cost carries, or nil.
+func quoteToApply(cost *revision.Cost, a *ledger.Attempt) *ledger.Quote {
+	q := cost.Quote
 	if q == nil {
-		return nil, listsRefunded
+		return nil
 	}
 
 	appliedWithHold := !revision.IsPaid(a) && a.HasQuote(q)
 	fixedByRefund := a.CheckRequote(q) != nil
 	if appliedWithHold || fixedByRefund {
-		return nil, false
+		return nil
 	}
-	return q, listsRefunded
+	return q
 }
 
-// withUndoneLines completes the quote of a commit whose sender does not know that a refund was undone since the hold.
-// The result then lists all lines, and the ledger deducts those that are still refunded.
-func withUndoneLines(q *ledger.Quote, cost *revision.Cost, a *ledger.Attempt) (_ *ledger.Quote, listsRefunded bool) {
-	unaware := cost.StillRefunded(a) < cost.Refunded && sum(amountsOfLines(*q)) == cost.Amount-cost.Refunded
-	if !unaware || cost.Returned == nil {
-		return q, false
-	}
-
-	all := withLines(*q, cost.Returned)
-	if len(all.Lines) > ledger.MaxQuoteLines {
-		return q, false
-	}
-	return &all, true
-}
 
 // awaitsQuote reports whether a cost that has nothing to commit still needs the quote q.
 func awaitsQuote(p *Change, cost *revision.Cost, a *ledger.Attempt, q *ledger.Quote) bool {
 	paidInFull := revision.IsPaid(a) && a.State.HoldsMoney() && a.Leg.Committed == cost.Amount
 
-	applied := a.HasQuote(q)
-	if cost.Gross {
-		applied = hasQuoteSinceRefunds(a, q)
-	}
-	return paidInFull && !applied && !hasReceipt(a, ledger.OpCommit, quoteID(p.Revision))
+	return paidInFull && !a.HasQuote(q) && !hasReceipt(a, ledger.OpCommit, quoteID(p.Revision))
 }
 
 // quoteID returns the command ID of the commit that only applies a revision's quote.

@@ -14,8 +14,8 @@ func (o *Order) CheckCredit(grant *ledger.Command) *ledger.Rejection {
 	h := o.History
 
 	switch {
-	case slices.ContainsFunc(o.Benefits, isArchived):
-		return o.Benefits[slices.IndexFunc(o.Benefits, isArchived)].Archived()
+	case slices.ContainsFunc(o.benefits(), isArchived):
+		return o.benefits()[slices.IndexFunc(o.benefits(), isArchived)].Archived()
 	case !o.exists():
 		return errNotFound(o.ID)
 	case !o.Due.IsZero(): // halfway through a return, the amounts prove nothing

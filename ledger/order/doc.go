@@ -10,7 +10,7 @@
 //	CommitOrder   Retake ──▶ Spend
 //	                └──────▶ Untake ──▶ rejected
 //	ReleaseOrder  Release
-//	RefundOrder   Refund ──▶ Requote
+//	RefundOrder   Refund
 //
 // Before and after each command, the order does the work that payments have left: Trim returns the holds that nothing
 // needs, and Retake and Spend carry out a reported success, which is never rolled back.
@@ -20,8 +20,10 @@
 // its transaction owns. If one other remains, it has the command sent there; if more do, it returns them to its caller.
 //
 // Start reading at call.run, which every command passes, and at the table phases, which has each phase's steps and
-// transitions. call.place decides in which transaction the steps run. An order without a history of revisions is
-// committed in commit_unrecorded.go.
+// transitions. call.place decides in which transaction the steps run.
+//
+// An ID without priced lines is no order, but has reservations. reservations.go keeps the two apart, and
+// commit_reservations.go commits all reservations of an ID.
 //
 // # Rules
 //

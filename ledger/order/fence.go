@@ -17,7 +17,11 @@ func (o *Order) FenceOf(res *ledger.Reservation) uint64 {
 func mayChange(o *Order, res *ledger.Reservation) bool {
 	p := o.Pending
 	switch {
-	case revision.InCart(res) != nil, p.requested(res.Key.Benefit) != nil:
+	case p.requested(res.Key.Benefit) != nil:
+		return true
+	case o.benefits().Get(res.Key.Benefit) == nil: // it is foreign
+		return false
+	case revision.InCart(res) != nil:
 		return true
 	case p.Phase == Refund: // an undo reaches a benefit that was refunded in full
 		return hasAttempts(res)
@@ -28,18 +32,11 @@ func mayChange(o *Order, res *ledger.Reservation) bool {
 	}
 }
 
-// Mark updates the fence and the flags of a reservation after Run, and reports whether it changed them.
+// Mark updates the fence and the flag of a reservation after Run, and reports whether it changed them.
 func (o *Order) Mark(res *ledger.Reservation) bool {
 	fence := o.FenceOf(res)
-	inCart := res.InCart || fence != 0 || o.folded && hasAttempts(res)
-	amended := inCart && o.awaitsFolding(res)
-	changed := fence != res.Fence || inCart != res.InCart || amended != res.Amended
-
-	res.Fence, res.InCart, res.Amended = fence, inCart, amended
+	changed := fence != res.Fence
+	res.Fence, res.InCart = fence, res.InCart || fence != 0
 	return changed
 }
 
-// awaitsFolding reports whether the history has yet to learn of a command on a single benefit.
-func (o *Order) awaitsFolding(res *ledger.Reservation) bool {
-	return revision.Amended(res) && (!o.folded || o.History.Postpones(res))
-}

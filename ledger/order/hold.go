@@ -11,14 +11,13 @@ import (
 
 // beginHold checks a HoldOrder against the order's revision, its paid benefits and its payments.
 func beginHold(c call) (_ *Change, err error) {
-	adopt(c.Order)
 	if resendsKnownCart(c) {
 		return nil, nil
 	}
 	if !isNewRevision(c) {
 		return nil, asError(checkRetry(c))
 	}
-	if r := cmp.Or(ledger.RefuseOmittedInHold(c.command.Omitted, c.Revision), checkUnpaid(c)); r != nil {
+	if r := cmp.Or(ledger.RefuseOmittedInHold(c.command.Omitted, c.Revision), checkReserved(c), checkUnpaid(c)); r != nil {
 		return nil, r
 	}
 
@@ -27,6 +26,9 @@ func beginHold(c call) (_ *Change, err error) {
 	next := newCart(c)
 	next.Targets = c.settlement().Pins()
 	if next.hasLines() {
+		if r := next.checkQuotes(); r != nil {
+			return nil, r
+		}
 		next.takeQuotedLines()
 	}
 	next.Moved, err = next.findMoved(c.tx)
@@ -107,7 +109,7 @@ func checkRetry(c call) *ledger.Rejection {
 		r.Replayed = true
 		return r
 
-	case c.History.Started() && c.History.Current().Number != number:
+	case c.History.IsOrder() && c.History.Current().Number != number:
 		return revision.Stale(number, above, fmt.Sprintf("is void, because revision %d was paid", c.History.Current().Number))
 	}
 	return nil

@@ -19,7 +19,7 @@ func checkUnpaid(c call) *ledger.Rejection {
 	}
 
 	s := c.standing()
-	if s.Gap.Verdict == ledger.VerdictUnpaid {
+	if s.Gap.Verdict == ledger.VerdictUnpaid { // or it has no total, and takes no lines
 		return nil
 	}
 	return &ledger.Rejection{

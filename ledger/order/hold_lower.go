@@ -8,7 +8,7 @@ import (
 // lowerSteps returns the steps that cannot be rejected: decreases, removals, and new expiries, quotes and attributes.
 func lowerSteps(o *Order) (steps []ledger.Command) {
 	c := pendingCart(o)
-	for _, res := range o.Benefits {
+	for _, res := range o.benefits() {
 		a := revision.InCart(res)
 		if a == nil {
 			continue
@@ -52,8 +52,8 @@ func (c cart) update(res *ledger.Reservation, a *ledger.Attempt, b *ledger.CartB
 	return step, relabels || dropsExpiredEdit || changesHold
 }
 
-// quotesAtOnce reports whether the hold a gets the quote q with the revision. It does where it can, so that a commit of
-// this benefit alone finds the quote. The order's own commit applies the quote of its revision in any case.
+// quotesAtOnce reports whether the hold a gets the quote q with the revision. It does where it can, so that the commit of
+// a reservation finds the quote. The commit of an order applies the quote of its revision in any case.
 func (c cart) quotesAtOnce(res *ledger.Reservation, a *ledger.Attempt, q *ledger.Quote) bool {
 	switch {
 	case !c.Recorded: // no revision will keep the quote
@@ -84,13 +84,15 @@ func acceptRevision(o *Order, _ []ledger.Refusal) outcome {
 
 // recordRevision records the revision that the order now holds, and returns its number.
 func (c cart) recordRevision() uint64 {
-	if !c.Recorded { // updateHistory reconstructs it from the reservations
+	// A saga's hold makes reservations, which need no history. One that was stored with a history keeps it.
+	o := c.order
+	hasHistory := c.Command.Order.Total != nil || o.History.Started()
+	if !c.Recorded || !hasHistory || o.onTrial {
 		return c.Revision
 	}
 
-	o := c.order
 	r := revision.Revision{Number: c.Revision, Price: c.price(), FromCart: c.Command.Order.FromCart}
-	for _, res := range o.Benefits {
+	for _, res := range o.benefits() {
 		if cost, ok := c.cost(res); ok {
 			r.Costs = append(r.Costs, cost)
 		}
@@ -102,14 +104,11 @@ func (c cart) recordRevision() uint64 {
 	if c.keepsRevision(&r) {
 		return o.Accepted
 	}
-	if o.paid() {
+	if _, isEdit := o.History.Payments.LastPurchase(); isEdit {
 		r.Expires = c.Started.Add(c.Command.TTL)
 	}
 
-	revision.Accept(o.standing(), r)
-	o.folded = true // the revision states all that the order holds
-
-	c.fixQuotes(o.History.Current())
+	revision.Accept(o.History.Standing(o.benefits()), r)
 	return r.Number
 }
 
@@ -130,7 +129,8 @@ func (c cart) cost(res *ledger.Reservation) (revision.Cost, bool) {
 		return cost, b != nil
 	}
 
-	sameQuote := cost.Quote == nil || a.HasQuote(cost.Quote)
+	// After a refund, a quote can no longer change the funders.
+	sameQuote := cost.Quote == nil || a.HasQuote(cost.Quote) || revision.HasRefunds(a)
 	if cost.Amount == a.Leg.Committed && sameQuote {
 		cost.State, cost.Quote = revision.Spent, nil
 	}

@@ -35,7 +35,7 @@ type snapshot struct {
 
 func snapshotOf(o *Order) snapshot {
 	s := snapshot{fence: o.Fence, accepted: o.Accepted, attributes: o.Attributes}
-	for _, res := range o.Benefits {
+	for _, res := range o.benefits() {
 		s.entries += uint64(res.EventSeq)
 	}
 	return s

@@ -12,7 +12,7 @@ import (
 // decreases calls visit for each hold that the cart lowers or removes. It passes the attempt as it is now (a) and a copy
 // with the change applied (after).
 func (c cart) decreases(visit func(res *ledger.Reservation, a, after *ledger.Attempt)) {
-	for _, res := range c.order.Benefits {
+	for _, res := range c.order.benefits() {
 		a := revision.Active(res)
 		if !isHeld(a) {
 			continue

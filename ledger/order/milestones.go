@@ -17,19 +17,18 @@ func announce(o *Order, c *ledger.Command, m event.Milestone) {
 
 // announcePaid announces that the commit c has bought a revision. It leaves out what could not be spent.
 func announcePaid(o *Order, c *ledger.Command, number uint64) {
+	r := announced(o, number, revision.IsPaid)
 	spent := func(cost *revision.Cost, a *ledger.Attempt) int64 { return min(cost.Amount, a.Leg.Committed) }
-	m := event.Milestone{Kind: event.OrderPaid, Revision: number, Payment: c.ID, Benefits: amountsOfCosts(o, o.History.Revisions.Find(number), spent)}
-
-	keepCorrelation(o, c, o.History.Revisions.Find(number))
+	m := event.Milestone{Kind: event.OrderPaid, Revision: number, Payment: c.ID, Benefits: amountsOfCosts(o, r, spent)}
+	keepCorrelation(o, c, r)
 
 	p := o.History.Payment(c.ID)
 	if p != nil && p.Anonymous {
 		m.Payment = ""
 	}
 
-	if price := o.History.Revisions.Find(number).Price; price != nil {
-		m.Total, m.Currency = new(price.Total), price.Currency
-
+	if r.Price != nil {
+		m.Total, m.Currency = new(r.Price.Total), r.Price.Currency
 		funding := o.History.Funding()
 		if p != nil && cmp.Or(funding.CurrencyOf(p), m.Currency) == m.Currency {
 			m.Amount = funding.MoneyOf(p).Amount
@@ -38,18 +37,37 @@ func announcePaid(o *Order, c *ledger.Command, number uint64) {
 	announce(o, c, m)
 }
 
-// announceRelease announces the pending release if it ends an unpaid order. That of an edit leaves the order paid.
+// announceRelease announces the pending release if it ends an unpaid revision. That of an edit leaves the order paid.
 func announceRelease(o *Order) {
-	if r := o.History.Current(); r != nil && r.End != revision.Released && !o.paid() {
-		stated := func(cost *revision.Cost, _ *ledger.Attempt) int64 { return cost.Amount }
-		announce(o, &o.Pending.Command, event.Milestone{Kind: event.OrderReleased, Revision: r.Number, Benefits: amountsOfCosts(o, r, stated)})
+	ended := o.History.Started() && !o.History.HasUnpaidRevision()
+	if o.Accepted == 0 || ended || o.paid() {
+		return
 	}
+
+	r := announced(o, o.Accepted, func(a *ledger.Attempt) bool { return !a.Removed() })
+	stated := func(cost *revision.Cost, _ *ledger.Attempt) int64 { return cost.Amount }
+	announce(o, &o.Pending.Command, event.Milestone{Kind: event.OrderReleased, Revision: r.Number, Benefits: amountsOfCosts(o, r, stated)})
+}
+
+// announced returns the revision that an event is about. Reservations store none, so theirs lists the selected attempts.
+func announced(o *Order, number uint64, selected func(*ledger.Attempt) bool) *revision.Revision {
+	if r := o.History.Revisions.Find(number); r != nil {
+		return r
+	}
+
+	r := &revision.Revision{Number: number}
+	for _, res := range o.Benefits {
+		if a := revision.Latest(res); a != nil && a.State.HasLeg() && selected(a) {
+			r.Costs = append(r.Costs, revision.Cost{Benefit: res.Key.Benefit, Attempt: a.Number, Amount: max(a.Leg.Amount, a.Leg.Committed)})
+		}
+	}
+	return r
 }
 
 // announceRefund announces the pending refund or undo, which has moved the given shares. Shares that can move only later
 // get an event of their own.
 func announceRefund(o *Order, r *revision.Refund, moved []ledger.BenefitAmount) {
-	onlyMoney := r.Spare || r.Scope == revision.NoBenefit || isPayout(o, r)
+	onlyMoney := r.Scope == revision.NoBenefit || isPayout(o, r)
 	if (onlyMoney || r.Announced) && len(moved) == 0 {
 		return
 	}

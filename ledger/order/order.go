@@ -20,8 +20,7 @@ type Transaction interface {
 	AttributesRead(attempts []*ledger.Attempt) ([][]string, error)
 	// Allocation returns the allocation of an attempt that has a quote.
 	Allocation(key ledger.OrderKey, attempt uint32) (*ledger.Allocation, error)
-	// Split is like Allocation, and also returns the breakdown of one of the attempt's refunds.
-	Split(key ledger.OrderKey, attempt uint32, refund string) (*ledger.Allocation, *ledger.Split, error)
+	
 	// AreUnusable reports, for each attempt, whether its customer could not spend what returns to it.
 	AreUnusable(attempts []*ledger.Attempt) ([]bool, error)
 	// AreWallets reports, for each of the budgets, whether it is a wallet.
@@ -42,7 +41,7 @@ type Transaction interface {
 type Order struct {
 	Row
 	Now time.Time
-	// Benefits holds the order's reservations, sorted by key, including an empty one for each new benefit of the
+	// Benefits holds all rows of the ID, sorted by key, including an empty one for each new benefit of the
 	// command and of the pending change. Transaction.Run updates them.
 	Benefits []*ledger.Reservation
 	// Scratch must not be nil. The orders of one transaction can share it.
@@ -54,8 +53,7 @@ type Order struct {
 	// Resent is set once a resent command has run on the order in this transaction.
 	Resent bool
 
-	// folded is set once the current Run has folded the commands on single benefits into History.
-	folded bool
+	
 	// fitted caches the results of [cart.fitToLines] during one command.
 	fitted map[string]int64
 	// found is the order as the HoldOrder of the current Run has found it. It is zero if another Run began the change.
@@ -64,8 +62,7 @@ type Order struct {
 	onTrial bool
 	// overfull is set once Benefits lacks reservations; see MaxReservations.
 	overfull bool
-	// allocations is the result of readAllocations for the revision that is being accepted.
-	allocations map[string]*ledger.Allocation
+	
 }
 
 // Scratch holds memory that Run reuses, because a command takes most of a kilobyte. The zero value is ready to use.
@@ -88,7 +85,24 @@ func (s *Scratch) newChange(c Change) *Change {
 
 func (o *Order) key() ledger.OrderKey { return ledger.OrderKey{Tenant: o.Tenant, Order: o.ID} }
 
-func (o *Order) benefits() revision.Benefits { return o.Benefits }
+// benefits returns the rows that commands on the whole ID act on. Those of an order never touch a foreign row.
+func (o *Order) benefits() revision.Benefits {
+	rows := revision.Benefits(o.Benefits)
+	if slices.ContainsFunc(rows, revision.IsForeign) && (o.History.IsOrder() || o.isHoldingLines()) {
+		return rows.WithoutForeign()
+	}
+	return rows
+}
+
+func (o *Order) isHoldingLines() bool { return o.Pending != nil && pendingCart(o).hasLines() }
+
+// IsReservations is like [revision.History.IsReservations], but knows the pending change, and so needs no fences.
+func (o *Order) IsReservations() bool {
+	if o.History.IsOrder() || o.isHoldingLines() {
+		return false
+	}
+	return o.History.Started() || o.Accepted > 0 || slices.ContainsFunc(o.Benefits, revision.WasHeld)
+}
 
 // standing returns the order's standing. It is valid until the history changes, or a step runs.
 func (o *Order) standing() revision.Standing { return o.History.Standing(o.Benefits) }
@@ -100,20 +114,22 @@ func (o *Order) progress(r *revision.Refund) revision.Progress {
 }
 
 // benefit returns the reservation of a benefit of the command or of the pending change.
-func (o *Order) benefit(key string) *ledger.Reservation { return o.benefits().Get(key) }
+func (o *Order) benefit(key string) *ledger.Reservation { return revision.Benefits(o.Benefits).Get(key) }
 
 // attempt returns the attempt that spends a cost, or nil if its benefit is archived.
-func (o *Order) attempt(cost *revision.Cost) *ledger.Attempt { return o.benefits().Attempt(cost) }
+func (o *Order) attempt(cost *revision.Cost) *ledger.Attempt { return revision.Benefits(o.Benefits).Attempt(cost) }
 
 // exists reports whether the order has had a revision, or a command on a single benefit.
 func (o *Order) exists() bool {
 	return o.Revision > 0 || o.Pending != nil || slices.ContainsFunc(o.Benefits, hasAttempts)
 }
 
-// paid reports whether a revision was bought, or a single benefit committed.
+// paid reports whether a revision was bought, or a reservation committed.
 func (o *Order) paid() bool {
-	_, bought := o.History.Payments.LastPurchase()
-	return bought || slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool { return lastPaid(res) != nil })
+	if _, bought := o.History.Payments.LastPurchase(); bought || o.History.IsOrder() {
+		return bought
+	}
+	return slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool { return lastPaid(res) != nil })
 }
 
 // step returns a step of the pending phase for an existing attempt.

@@ -8,8 +8,8 @@ import (
 )
 
 // A command on a single benefit does not read its order, so it cannot enforce MaxBenefits. An order that such commands
-// have taken past MaxReservations is overfull. It finishes the work that it has begun, on the benefits that it knew, and
-// is otherwise an order of single benefits: commands on the whole order are rejected, and a payment opens a case.
+// have taken past MaxReservations is overfull. It finishes the work that it has begun, on the benefits that it knew.
+// After that, commands on the whole ID are rejected, those on single benefits are accepted, and a payment opens a case.
 
 // MaxReservations is the maximum number of reservations of an order that is used as a whole: its benefits, the
 // placeholder rows of a pending revision, and one wallet charge that has the same ID as the order.

@@ -15,15 +15,15 @@ const (
 	Swap                        // the increases that need a decrease first, all in one transaction
 	Lower                       // decrease, remove and renew holds, and accept the revision
 	Undo                        // take back the increases, and reject the revision
-	CommitLate                  // without a history: commit the expired holds
-	Commit                      // without a history: commit the other holds
+	CommitLate                  // commit the reservations that have expired
+	Commit                      // commit the other reservations
 	Release                     // end every unpaid hold
 	Retake                      // hold again what a revision lacks
 	Untake                      // take back what Retake held, and reject the commit
 	Spend                       // commit a revision's holds
 	Trim                        // return the holds that no revision needs
 	Refund                      // move the shares of a refund, or of its undo
-	Requote                     // change the quotes that follow from those shares
+	Requote                     // only in stored changes, and has no steps
 )
 
 // finished follows the last phase of a change.
@@ -36,7 +36,6 @@ const (
 	passed      outcome = iota
 	refused             // a rejected step rejects the command
 	needsSwap           // an increase may still fit after a decrease
-	needsQuotes         // the shares that have moved change what order lines are worth
 	needsCommit         // an undo has held a stand-in
 	outcomes
 )
@@ -68,12 +67,12 @@ var phases = [...]struct {
 	Trim:    {trimSteps, endTrim, transitions{}},
 
 	// RefundOrder and ReversePayment; see startRefund.
-	Refund:  {refundSteps, endRefund, transitions{needsCommit: Refund, needsQuotes: Requote}},
-	Requote: {requoteSteps, endRequote, transitions{}},
+	Refund:  {refundSteps, endRefund, transitions{needsCommit: Refund}},
+	Requote: {func(*Order) []ledger.Command { return nil }, endTrim, transitions{}},
 
-	// CommitOrder without a history; see beginUnrecordedCommit.
-	CommitLate: {unrecordedCommitSteps, endWithRefusals, transitions{passed: Commit}},
-	Commit:     {unrecordedCommitSteps, endUnrecordedCommit, transitions{}},
+	// CommitOrder on reservations; see beginCommitOfReservations.
+	CommitLate: {reservationCommitSteps, endWithRefusals, transitions{passed: Commit}},
+	Commit:     {reservationCommitSteps, endCommitOfReservations, transitions{}},
 }
 
 // start makes p the pending change.
@@ -85,30 +84,17 @@ func (o *Order) start(p *Change) {
 }
 
 // advance ends the pending phase and starts the next, if any. refusals lists the steps that were rejected.
-func (c call) advance(refusals []ledger.Refusal) (err error) {
-	p := c.Pending
+func (o *Order) advance(refusals []ledger.Refusal) {
+	p := o.Pending
+	o.Fence++
 
-	// Only these phases end with more than the order's rows.
-	switch p.Phase {
-	case Lower:
-		c.allocations, err = readAllocations(c)
-	case Retake:
-		err = recordEarlierLines(c)
-	}
-	if err != nil {
-		return err
-	}
-
-	c.Fence++
 	phase := &phases[p.Phase]
-	result := phase.end(c.Order, refusals)
-
+	result := phase.end(o, refusals)
 	if next := phase.next[result]; next != finished {
 		p.Phase = next
 	} else {
-		c.Pending, c.Due = nil, time.Time{}
+		o.Pending, o.Due = nil, time.Time{}
 	}
-	return nil
 }
 
 // endWithRefusals ends a phase in which any rejected step rejects the command.

@@ -127,7 +127,8 @@ func (c call) finishPhase(steps []ledger.Command) (err error) {
 	if err != nil {
 		return err
 	}
-	return c.advance(refusals)
+	c.advance(refusals)
+	return nil
 }
 
 // bringsResults reports whether the command's sender has run the steps of the pending phase in parallel.

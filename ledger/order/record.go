@@ -87,12 +87,12 @@ func firstPaid(o *Order) time.Time {
 // PaidWithoutBenefit reports whether the order is paid, and has never spent a benefit.
 func (o *Order) PaidWithoutBenefit() bool {
 	mayBeSpent := func(res *ledger.Reservation) bool { return isArchived(res) || lastPaid(res) != nil }
-	return hasPayment(o) && !slices.ContainsFunc(o.Benefits, mayBeSpent)
+	return hasPayment(o) && !slices.ContainsFunc(o.benefits(), mayBeSpent)
 }
 
 func allAttempts(o *Order) iter.Seq[*ledger.Attempt] {
 	return func(yield func(*ledger.Attempt) bool) {
-		for _, res := range o.Benefits {
+		for _, res := range o.benefits() {
 			for i := range res.Attempts {
 				if !yield(&res.Attempts[i]) {
 					return

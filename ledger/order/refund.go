@@ -1,6 +1,7 @@
 package order
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -51,7 +52,7 @@ func (f refundIntake) record(c *ledger.Command) (replayed bool, err error) {
 	}
 
 	if known == nil {
-		if r := f.checkRoom(c); r != nil {
+		if r := cmp.Or(checkEverything(c), f.checkRoom(c)); r != nil {
 			return false, r
 		}
 	}
@@ -59,7 +60,7 @@ func (f refundIntake) record(c *ledger.Command) (replayed bool, err error) {
 	switch {
 	case c.Op == ledger.OpRefundOrder:
 		return false, f.recordRefund(c)
-	case known != nil && known.Reversal != nil:
+	case known != nil && known.Reversal != nil && f.History.IsOrder():
 		err = f.cancelReversal(c, known)
 	default:
 		err = f.recordUndo(c, known)
@@ -69,6 +70,26 @@ func (f refundIntake) record(c *ledger.Command) (replayed bool, err error) {
 		f.undoRepair(c)
 	}
 	return false, err
+}
+
+// checkEverything rejects a caller's refund of everything that also speaks of money. Only a payout or a reversal says that
+// money has gone back: of an order of 100, it would otherwise count 100 as repaid when the bank has paid out 40.
+func checkEverything(c *ledger.Command) *ledger.Rejection {
+	request := c.Order.Refund
+	if c.Op != ledger.OpRefundOrder || !request.Everything || request.Reversal || c.RepairsOrder() {
+		return nil
+	}
+
+	var r *ledger.Rejection
+	switch {
+	case request.KeepWallets:
+		r = ledger.Invalid("keep_wallets", "true", "false", "cannot be combined with everything")
+		r.Instead = "report a chargeback as a reversal of its payment (coffer order reverse-payment --wallets keep)"
+	case request.Payment != "":
+		r = ledger.Invalid("payment_id", ledger.Excerpt(request.Payment), "none", "cannot be combined with everything")
+		r.Instead = "return everything without it, and report the payout under its own ID (coffer order refund --payment-amount)"
+	}
+	return r
 }
 
 // recordRepeat checks a repeated command, and has any steps that were rejected tried again.
@@ -123,7 +144,7 @@ func (f refundIntake) recordRefund(c *ledger.Command) error {
 	r := revision.Refund{ID: c.ID, Request: *c.Order.Refund}
 	f.attribute(&r, c)
 
-	if rejection := f.checkExpectedOwed(c); rejection != nil {
+	if rejection := cmp.Or(f.checkOfReservations(&r.Request), f.checkExpectedOwed(c)); rejection != nil {
 		return rejection
 	}
 	if r.Request.NeverReceived {
@@ -160,6 +181,10 @@ func (f refundIntake) recordUndo(c *ledger.Command, known *revision.Refund) erro
 		r.Revision, _ = f.History.Payments.LastPurchase()
 	}
 
+	if r.Reversal != nil { // it was stored for reservations, which no payment spends again
+		r.Reversal = new(*r.Reversal)
+		r.Reversal.Cancelled = true
+	}
 	r.BeginUndo()
 	r.Shares = f.refunded(&r)
 	f.attributeUndo(&r, c)
@@ -205,7 +230,7 @@ func (f refundIntake) admitUndo(r *revision.Refund, by ledger.Caller) error {
 
 // refunded returns what the benefits have refunded under the ID of r, by whichever command.
 func (f refundIntake) refunded(r *revision.Refund) (shares []revision.Share) {
-	for _, res := range f.Benefits {
+	for _, res := range f.benefits() {
 		a, rc := findRefund(res, r.ID)
 		recorded := r.Share(res.Key.Benefit)
 

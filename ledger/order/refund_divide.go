@@ -2,7 +2,6 @@ package order
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -15,8 +14,7 @@ type division struct {
 	refund *revision.Refund
 	// before is the order's standing without the refund.
 	before revision.Standing
-	// spare and scope are the refund's new Spare and Scope.
-	spare bool
+	// scope is the refund's new Scope.
 	scope revision.Scope
 	// plan is nil unless the refund is a reversal.
 	plan *revision.ReversalPlan
@@ -27,16 +25,12 @@ type division struct {
 
 	shares   []revision.Share
 	refusals refusalList
-	// matched selects the requested lines that a quote has.
-	matched revision.LineSet
-	// returned holds the breakdown of each share by line, by benefit key.
-	returned map[string][]ledger.QuoteLine
-	// partial is set if money or quoted units remain after the refund.
-	partial bool
+	// lastGoods is set if a return of lines takes back the order's last goods.
+	lastGoods bool
+
 	// The remaining fields become those of the refund with the same names.
-	kept, unquoted []string
-	postponed      bool
-	requotes       []revision.Requote
+	kept      []string
+	postponed bool
 }
 
 // divide finds every benefit's share. If one does not fit, the whole refund is rejected.
@@ -57,13 +51,7 @@ func (d *division) divide() error {
 
 	priced, free := d.paidBenefits()
 	for _, res := range priced {
-		a := lastPaid(res)
-		allocation, err := d.allocation(res, a)
-		if err != nil {
-			return err
-		}
-		d.addPriced(res, a, allocation)
-		d.requoteWithoutPurchases(res.Key.Benefit, a, allocation)
+		d.addPriced(res, lastPaid(res))
 	}
 	return d.finish(free)
 }
@@ -92,12 +80,12 @@ func (d *division) keepWallets() (err error) {
 
 // ofWholeOrder reports whether all that is spent comes back.
 func (d *division) ofWholeOrder() bool {
-	return d.refund.Request.Everything && !d.spare && d.scope != revision.OnePayment
+	return d.refund.Request.Everything && d.scope != revision.OnePayment
 }
 
 // paidBenefits returns the benefits that can have a share: those that have cost money, and the zero-cost ones.
 func (d *division) paidBenefits() (priced, free []*ledger.Reservation) {
-	for _, res := range d.Benefits {
+	for _, res := range d.benefits() {
 		a := lastPaid(res)
 		if a == nil || slices.Contains(d.kept, res.Key.Benefit) {
 			continue
@@ -112,71 +100,32 @@ func (d *division) paidBenefits() (priced, free []*ledger.Reservation) {
 	return priced, free
 }
 
-// addPriced adds the share of a benefit that has cost money. allocation is nil if it has no quote.
-func (d *division) addPriced(res *ledger.Reservation, a *ledger.Attempt, allocation *ledger.Allocation) {
-	request := &d.refund.Request
-	lines, unitsRemain := matchLines(request.Lines, allocation)
-	d.matched |= lines
-
-	amount, named := request.Amounts[res.Key.Benefit]
-	excluded := named && amount == 0
+// addPriced adds the share of a benefit that has cost money.
+func (d *division) addPriced(res *ledger.Reservation, a *ledger.Attempt) {
+	amount := d.refund.Request.Amounts[res.Key.Benefit]
 	switch {
 	case d.ofWholeOrder():
 		amount = revision.NetSpent(a)
 	case d.plan != nil:
 		amount = d.plan.Amounts[res.Key.Benefit]
-	case request.Everything:
-		amount = d.before.BoughtBy(request.Payment, res.Key.Benefit, a)
 	}
 
-	var returned int64
 	switch {
 	case d.refundedAlone(res):
 		d.adopt(res)
-	case len(request.Lines) > 0 && allocation == nil && !named && revision.NetSpent(a) > 0:
-		d.unquoted = append(d.unquoted, res.Key.Benefit)
-	case excluded, amount == 0 && lines == 0:
+	case amount == 0:
 		// The benefit has no share.
 	case d.progress(d.refund).IsCovered(res):
 		d.postponed = true
-	case lines == 0:
-		returned, _ = d.add(res, revision.ShareOf(res, a, amount), allocation)
 	default:
-		returned = d.addLines(res, a, lines, allocation)
+		d.add(res, revision.ShareOf(res, a, amount))
 	}
-
-	if returned < revision.NetSpent(a) || unitsRemain {
-		d.partial = true
-	}
-}
-
-// addLines adds a benefit's share of some lines, and returns its amount.
-func (d *division) addLines(res *ledger.Reservation, a *ledger.Attempt, lines revision.LineSet, allocation *ledger.Allocation) int64 {
-	request, key := &d.refund.Request, res.Key.Benefit
-	if edit := d.History.Current(); edit.Exchanges(key, lines.Of(request.Lines), allocation) {
-		if d.isOnOffer(edit) {
-			d.refusals.add(key, errEditFirst("an unpaid edit has already taken units of these lines out of its quote"))
-			return 0
-		}
-		d.abandoned = append(d.abandoned, edit)
-	}
-
-	share := revision.ShareOf(res, a, 0)
-	share.Lines = lines
-	price, fits := d.add(res, share, allocation)
-
-	if amount, named := request.Amounts[key]; fits && named && amount != price {
-		const message = "is not the share of the lines; refund another amount under its own ID"
-		d.refusals.add(key, ledger.Invalid("amounts_minor", fmt.Sprint(amount), fmt.Sprint("0 or ", price), message))
-	}
-	return price
 }
 
 // addFree adds the share of a zero-cost benefit. Its use returns if it is named, or if the whole order comes back.
 func (d *division) addFree(res *ledger.Reservation, a *ledger.Attempt) {
 	request := &d.refund.Request
 	amount, named := request.Amounts[res.Key.Benefit]
-	lastLines := d.matched != 0 && !d.partial
 
 	withPurchase := false
 	if d.plan != nil {
@@ -192,8 +141,8 @@ func (d *division) addFree(res *ledger.Reservation, a *ledger.Attempt) {
 		// The use has already returned.
 	case named && isHeld(a):
 		d.refusals.add(res.Key.Benefit, errEditFirst("a held edit needs its use"))
-	case named, d.ofWholeOrder(), (lastLines || withPurchase) && !isHeld(a):
-		d.add(res, revision.ShareOf(res, a, amount), nil)
+	case named, d.ofWholeOrder(), (d.lastGoods || withPurchase) && !isHeld(a):
+		d.add(res, revision.ShareOf(res, a, amount))
 	}
 }
 
@@ -201,23 +150,16 @@ func errEditFirst(message string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.IllegalState, Message: message, Instead: "commit or release the edit first"}
 }
 
-// add prices a share and adds it, or its rejection.
-func (d *division) add(res *ledger.Reservation, s revision.Share, allocation *ledger.Allocation) (amount int64, fits bool) {
-	step := ledger.Command{Op: ledger.OpReverse, Attempt: s.Attempt, Amount: s.Amount, Lines: s.Lines.Of(d.refund.Request.Lines)}
-	view := ledger.View{Row: res, Allocation: allocation}
-	amount, returned, rejection := view.PriceRefund(&step)
-	if rejection != nil {
+// add adds a share, or the reason why it does not fit.
+func (d *division) add(res *ledger.Reservation, s revision.Share) {
+	if rejection := res.CheckRefund(s.Attempt, s.Amount); rejection != nil {
 		d.refusals.add(s.Benefit, rejection)
-		return 0, false
+		return
 	}
-
-	s.Amount = amount
 	d.shares = append(d.shares, s)
-	d.returned[s.Benefit] = returned
-	return amount, true
 }
 
-// refundedAlone reports whether a benefit has a refund with the same ID, such as that of a registered payment.
+// refundedAlone reports whether a benefit has a refund with the same ID, such as a reservation that was reversed.
 func (d *division) refundedAlone(res *ledger.Reservation) bool {
 	_, rc := findRefund(res, d.refund.ID)
 	return rc != nil
@@ -239,21 +181,4 @@ func (d *division) adopt(res *ledger.Reservation) {
 		share.Done = d.refund.Share(key) != nil // a postponed refund is priced twice, and announces each share once
 		d.shares = append(d.shares, share)
 	}
-}
-
-// matchLines returns the requested lines that a quote has, and whether any of its units remain without them.
-func matchLines(requested []ledger.RefundLine, a *ledger.Allocation) (lines revision.LineSet, unitsRemain bool) {
-	if a == nil {
-		return 0, false
-	}
-	for i, quoted := range a.Quote.Lines {
-		left := quoted.Quantity - a.Lines[i].Returned
-		j := slices.IndexFunc(requested, func(l ledger.RefundLine) bool { return l.ID == quoted.ID })
-		if j >= 0 && quoted.Quantity > 0 {
-			lines |= 1 << j
-			left -= requested[j].Quantity
-		}
-		unitsRemain = unitsRemain || left > 0
-	}
-	return lines, unitsRemain
 }

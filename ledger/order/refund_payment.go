@@ -58,6 +58,9 @@ func (f refundIntake) addPaymentAmount(c *ledger.Command, r *revision.Refund) *l
 	if !addsPaymentAmount(repeat, r) || c.By.Proposes {
 		return nil
 	}
+	if rejection := f.checkOfReservations(repeat); rejection != nil {
+		return rejection
+	}
 
 	if !r.Waits() {
 		if rejection := cmp.Or(f.checkPaymentArrived(repeat), f.checkPaymentAmount(repeat)); rejection != nil {
@@ -91,8 +94,7 @@ func noteProposedAmount(view *ledger.OrderRefund, c *ledger.Command, r *revision
 // stay overpaid, and ask for the same refund again.
 func (d *division) excess() int64 {
 	request := &d.refund.Request
-	setsPrice := len(request.Lines)+len(request.Amounts) > 0 && !d.History.HasLines()
-	if request.PaymentAmount == nil || request.Reversal || setsPrice {
+	if request.PaymentAmount == nil || request.Reversal {
 		return 0
 	}
 	return min(*request.PaymentAmount, d.before.ExcessBefore(d.refund.ID, *request.PaymentAmount))

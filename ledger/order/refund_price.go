@@ -12,12 +12,12 @@ import (
 // price fixes the shares of r. If the refund does not fit or lacks an approval, it returns a rejection and changes
 // nothing.
 func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
-	if rejection := cmp.Or(f.checkPaymentArrived(&r.Request), f.checkPaymentAmount(&r.Request)); rejection != nil {
+	if rejection := cmp.Or(f.checkOfReservations(&r.Request), f.checkPaymentArrived(&r.Request), f.checkPaymentAmount(&r.Request)); rejection != nil {
 		return rejection
 	}
 
-	d := division{refunder: f, refund: r, before: f.standing(), returned: map[string][]ledger.QuoteLine{}}
-	findShares := d.planRefund
+	d := division{refunder: f, refund: r, before: f.standing()}
+	findShares := d.divide
 	if d.before.IsReversal(&r.Request) {
 		findShares = d.planReversal
 	} else if d.isReturn() {
@@ -38,29 +38,18 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 	}
 
 	r.Advance(revision.Fits)
-	r.Spare, r.Scope = d.spare, d.scope
+	r.Scope = d.scope
 	r.Shares, r.Kept, r.Postponed = d.shares, d.kept, d.postponed
 	r.Revision, _ = f.History.Payments.LastPurchase()
-	r.Unmatched = revision.AllLines(r.Request.Lines) &^ d.matched
 	r.Code, r.Reason = "", ""
 
-	f.History.Revisions.DeductFromEdits(d.returned)
+	
 	for _, edit := range d.abandoned {
 		edit.End = revision.Void
 	}
 	return nil
 }
 
-// planRefund finds the shares of a refund that is no reversal.
-func (d *division) planRefund() error {
-	request := &d.refund.Request
-	d.scope, d.spare, d.postponed = d.before.ScopeOf(request)
-
-	if d.spare && !d.boughtMoreThanDuplicate(request.Payment) {
-		return nil
-	}
-	return d.divide()
-}
 
 // recordCircumstances records in the refund what could not be told from the order afterwards.
 func (d *division) recordCircumstances() error {
@@ -74,14 +63,13 @@ func (d *division) recordCircumstances() error {
 	}
 
 	r := d.refund
-	r.Unquoted, r.Unusable = d.unquoted, nil
+	r.Unusable = nil
 	for i, s := range d.shares {
 		if unusable[i] && s.Amount > 0 {
 			r.Unusable = append(r.Unusable, s.Benefit)
 		}
 	}
 
-	r.Requotes = d.requotes
 	r.Excess = d.excess()
 
 	if r.OnlyWallets, err = d.namesOnlyWallets(); err != nil {
@@ -99,13 +87,6 @@ func (d *division) recordCircumstances() error {
 	return nil
 }
 
-// boughtMoreThanDuplicate reports whether the refund of a spare payment returns anything after all.
-func (d *division) boughtMoreThanDuplicate(payment string) bool {
-	return slices.ContainsFunc(d.Benefits, func(res *ledger.Reservation) bool {
-		a := lastPaid(res)
-		return a != nil && d.before.BoughtBy(payment, res.Key.Benefit, a) > 0
-	})
-}
 
 // checkPaymentArrived rejects a refund that has overtaken its payment. It would return what another payment bought.
 func (f refunder) checkPaymentArrived(request *ledger.RefundRequest) *ledger.Rejection {
@@ -127,14 +108,14 @@ func (f refunder) checkRefundable(request *ledger.RefundRequest) *ledger.Rejecti
 		}
 	}
 
-	for _, res := range f.Benefits {
+	for _, res := range f.benefits() {
 		if isArchived(res) && f.mayHaveShare(request, res.Key.Benefit) {
 			return res.Archived()
 		}
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(request.Amounts)) {
-		res := f.benefit(key)
+		res := f.benefits().Get(key)
 		if res == nil || request.Amounts[key] > 0 && lastPaid(res) == nil {
 			return &ledger.Rejection{
 				Code: ledger.ReservationNotFound, Field: "amounts_minor", Value: ledger.Excerpt(key),
@@ -161,7 +142,7 @@ func (f refunder) mayHaveShare(request *ledger.RefundRequest, benefit string) bo
 func (f refunder) wallets() (wallets []string, _ error) {
 	var keys []string
 	var budgets []ledger.BudgetID
-	for _, res := range f.Benefits {
+	for _, res := range f.benefits() {
 		if a := cmp.Or(lastPaid(res), revision.Latest(res)); a != nil && a.State.HasLeg() {
 			keys = append(keys, res.Key.Benefit)
 			budgets = append(budgets, a.Leg.Bucket.Budget)
@@ -177,10 +158,3 @@ func (f refunder) wallets() (wallets []string, _ error) {
 	return wallets, err
 }
 
-// allocation returns the allocation of an attempt, or nil if it has no quote.
-func (f refunder) allocation(res *ledger.Reservation, a *ledger.Attempt) (*ledger.Allocation, error) {
-	if !a.Quoted() {
-		return nil, nil
-	}
-	return f.tx.Allocation(res.Key, a.Number)
-}

@@ -31,13 +31,11 @@ func (d *division) planReturn() error {
 	}
 
 	lines := d.before.Lines()
-	if !d.History.HasLines() {
-		return errNoLines(request)
-	}
+	
 
 	// A refund of everything, such as a repair, has overtaken the return. The return applies if that refund is undone.
 	if len(request.Lines) > 0 && d.before.Account.RefundedAsWhole {
-		d.postponed, d.matched = true, revision.AllLines(request.Lines)
+		d.postponed = true
 		return nil
 	}
 
@@ -45,7 +43,7 @@ func (d *division) planReturn() error {
 	if rejection != nil {
 		return rejection
 	}
-	d.goods, d.matched, d.partial = plan.Return, revision.AllLines(request.Lines), !plan.LastGoods
+	d.goods, d.lastGoods = plan.Return, plan.LastGoods
 
 	if err := d.planCards(); err != nil {
 		return err
@@ -63,7 +61,7 @@ func (d *division) planReturn() error {
 		case d.refundedAlone(res):
 			d.refusals.add(res.Key.Benefit, refundConflict(d.refund.ID, "lines"))
 		case amount > 0:
-			d.add(res, revision.ShareOf(res, lastPaid(res), amount), nil)
+			d.add(res, revision.ShareOf(res, lastPaid(res), amount))
 		}
 	}
 	return d.finish(free)
@@ -91,19 +89,6 @@ func (d *division) isOnOffer(edit *revision.Revision) bool {
 	return d.before.IsOnOffer(edit, d.Now)
 }
 
-func errNoLines(request *ledger.RefundRequest) *ledger.Rejection {
-	field := "fee_minor"
-	switch {
-	case request.Goodwill > 0:
-		field = "goodwill_minor"
-	case request.Fee == 0:
-		field = "gift_card_wallets"
-	}
-
-	r := ledger.Invalid(field, "given", "none", "requires an order with priced lines")
-	r.Instead = "state what the payment gives back (coffer order refund --payment-amount)"
-	return r
-}
 
 // returnView describes a return, or returns nil for any other refund.
 func returnView(r *revision.Refund) *ledger.OrderReturn {

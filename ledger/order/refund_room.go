@@ -62,7 +62,7 @@ func (f refundIntake) checkRefunds(request *ledger.RefundRequest, used int) *led
 	if free > 1 || free == 1 && request.Everything {
 		return nil
 	}
-	return f.errTooMany(MaxRefunds, "refunds", "refund everything, or single benefits")
+	return f.errTooMany(MaxRefunds, "refunds", "refund everything")
 }
 
 func (f refundIntake) checkReports(request *ledger.RefundRequest, used, limit int, noun, advice string) *ledger.Rejection {

@@ -84,7 +84,7 @@ func expiryNotes(o *Order, r *revision.Refund) (notes []string) {
 	for i := range r.Shares {
 		s := &r.Shares[i]
 		rc := revision.Receipt(o.benefit(s.Benefit).Attempt(s.Attempt), ledger.OpReverse, r.ID)
-		if rc == nil || rc.Outcome.Expired == 0 || r.Has(ledger.OpReinstate, s, o.Benefits) {
+		if rc == nil || rc.Outcome.Expired == 0 || r.Has(ledger.OpReinstate, s, o.benefits()) {
 			continue
 		}
 
@@ -111,7 +111,7 @@ func benefitNotes(r *revision.Refund) (notes []string) {
 
 func reinstatedShares(o *Order, r *revision.Refund) (n int) {
 	for i := range r.Shares {
-		if r.Has(ledger.OpReinstate, &r.Shares[i], o.Benefits) {
+		if r.Has(ledger.OpReinstate, &r.Shares[i], o.benefits()) {
 			n++
 		}
 	}
@@ -125,7 +125,7 @@ func isPostponed(o *Order, r *revision.Refund) bool {
 	}
 
 	return slices.ContainsFunc(r.Shares, func(s revision.Share) bool {
-		moved := s.Done || r.Has(ledger.OpReinstate, &s, o.Benefits)
+		moved := s.Done || r.Has(ledger.OpReinstate, &s, o.benefits())
 		return !moved && o.progress(r).IsCovered(o.benefit(s.Benefit))
 	})
 }

@@ -36,11 +36,9 @@ func startRefundWork(c call) error {
 	return nil
 }
 
-// startUndo starts the steps of an undo, with its quotes and stand-ins.
+// startUndo starts the steps of an undo, with its stand-ins.
 func (f refunder) startUndo(r *revision.Refund) error {
-	if err := f.requoteForUndo(r); err != nil {
-		return err
-	}
+	
 	standIns, err := f.planStandIns(r)
 	if err != nil {
 		return err
@@ -101,7 +99,7 @@ func (f refunder) hasUnpaid() bool {
 	if r := f.History.Current(); r != nil && f.History.Payments.Unpaid(r.Number) {
 		return true
 	}
-	return slices.ContainsFunc(f.Benefits, func(res *ledger.Reservation) bool { return isHeld(revision.Active(res)) })
+	return slices.ContainsFunc(f.benefits(), func(res *ledger.Reservation) bool { return isHeld(revision.Active(res)) })
 }
 
 func refundSteps(o *Order) (steps []ledger.Command) {
@@ -152,8 +150,6 @@ func endRefund(o *Order, refusals []ledger.Refusal) outcome {
 
 	announceRefund(o, r, o.progress(r).MarkMoved())
 
-	if len(requoteSteps(o)) > 0 {
-		return needsQuotes
-	}
+	
 	return passed
 }

@@ -21,10 +21,10 @@ func beginRelease(c call) (*Change, error) {
 		if c.Released && number <= c.Revision {
 			return nil, nil
 		}
-		if slices.ContainsFunc(c.Benefits, paidInCart) {
+		if slices.ContainsFunc(c.benefits(), paidInCart) {
 			return nil, &ledger.Rejection{
 				Code: ledger.IllegalState, State: ledger.StateCommitted.String(), Field: "order_id", Value: ledger.Excerpt(c.ID),
-				Message: "is committed and holds nothing", Instead: "refund its benefits (coffer order refund)",
+				Message: "is committed and holds nothing", Instead: "refund it (coffer order refund --all)",
 			}
 		}
 	}
@@ -37,25 +37,14 @@ func paidInCart(res *ledger.Reservation) bool {
 	return a != nil && revision.IsPaid(a)
 }
 
-// hasOffer reports whether the order has anything that a commit could still buy.
+// hasOffer reports whether the ID has anything that a commit could still buy.
 func hasOffer(o *Order) bool {
-	current := o.History.Current()
-	if current != nil && current.End != revision.Released && o.History.Payments.Unpaid(current.Number) {
-		return true // even if it holds nothing
+	if o.History.IsOrder() {
+		return o.History.HasUnpaidRevision() // even if it holds nothing
 	}
-
-	return slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool {
-		a := revision.InCart(res)
-		return releasable(a) && (isHeld(a) || offers(current, res.Key.Benefit))
-	})
+	return slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool { return releasable(revision.InCart(res)) })
 }
 
-// offers reports whether the current revision, which may be nil, still offers a benefit whose hold has ended. It does
-// not if the hold was that of an earlier revision, or was bought and could not be spent.
-func offers(current *revision.Revision, benefit string) bool {
-	cost := current.Cost(benefit)
-	return current == nil || cost != nil && cost.State == revision.Open
-}
 
 // releasable reports whether a release would have any effect on a, which is an attempt in the cart or nil.
 func releasable(a *ledger.Attempt) bool {
@@ -63,7 +52,7 @@ func releasable(a *ledger.Attempt) bool {
 }
 
 func releaseSteps(o *Order) (steps []ledger.Command) {
-	for _, res := range o.Benefits {
+	for _, res := range o.benefits() {
 		if a := revision.InCart(res); releasable(a) {
 			steps = append(steps, releaseStep(o, res, a))
 		}
@@ -89,10 +78,14 @@ func endRelease(o *Order, refusals []ledger.Refusal) outcome {
 	alreadyEnded := func(f ledger.Refusal) bool { return f.Rejection.Code == ledger.IllegalState }
 	result := endWithRefusals(o, slices.DeleteFunc(slices.Clone(refusals), alreadyEnded))
 
+	wasReleased := o.Released
 	o.useUp(o.Pending.Revision, "", nil)
+
 	if result == passed {
 		o.Released = true
-		announceRelease(o)
+		if !wasReleased {
+			announceRelease(o)
+		}
 		o.History.Release()
 	}
 	return result

@@ -18,7 +18,7 @@ func runRepair(c call) (ledger.Result, error) {
 	}
 
 	f := newRefunder(c)
-	if s := c.standing(); repair.Outdated || !s.HasAccount() || s.Version() != repair.Version {
+	if s := c.standing(); repair.Outdated || !h.IsOrder() || s.Version() != repair.Version {
 		return ledger.Result{}, refuseOutdated(c, f.tx)
 	}
 

@@ -54,22 +54,11 @@ func (f refundIntake) refundsAll(request *ledger.RefundRequest, shares []revisio
 		return !slices.ContainsFunc(shares, isKept), err
 	}
 
-	for _, s := range shares {
-		res := f.benefit(s.Benefit)
-		a := res.Attempt(s.Attempt)
-		if a == nil || request.Amounts[s.Benefit] >= s.Amount { // an archived share cannot be spent again
-			continue
-		}
-
-		allocation, err := f.allocation(res, a)
-		if err != nil {
-			return false, err
-		}
-		if lines, unitsRemain := matchLines(request.Lines, allocation); lines == 0 || unitsRemain {
-			return false, nil
-		}
+	staysSpent := func(s revision.Share) bool {
+		isArchived := f.benefit(s.Benefit).Attempt(s.Attempt) == nil // and so cannot be spent again
+		return !isArchived && request.Amounts[s.Benefit] < s.Amount
 	}
-	return true, nil
+	return !slices.ContainsFunc(shares, staysSpent), nil
 }
 
 // undoRepair takes back the repair that has stood in for what c undoes, if there is one.

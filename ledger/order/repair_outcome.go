@@ -14,7 +14,7 @@ import (
 func repairOutcome(c call) *ledger.Result {
 	first := &ledger.Result{Key: c.key()}
 
-	for _, res := range c.Benefits {
+	for _, res := range c.benefits() {
 		a := revision.Latest(res)
 		if a == nil {
 			continue

@@ -40,7 +40,7 @@ type Row struct {
 	// while a payment has left work for the order. Otherwise both are zero.
 	Due     time.Time
 	Pending *Change
-	// Commits lists the CommitOrder commands that History does not record, if they named a payment or a revision. The
+	// Commits lists the CommitOrder commands on reservations, if they named a payment or a revision. The
 	// oldest is first.
 	Commits []Committed
 	// InlineHistory is the encoded history, if the row holds it. Only the store uses it.

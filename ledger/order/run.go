@@ -22,21 +22,43 @@ type call struct {
 // tx allows. If there is more to do, the result has Order.Pending set. The error is a *ledger.Rejection or an error of
 // tx. Even if c is rejected, the caller must store o.Row and o.History, and call [Order.Mark] for each reservation.
 func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
-	o.folded = false
 	o.fitted = nil
 	o.found = snapshot{}
 	o.leaveOutExcess()
 
-	res, err := call{Order: o, command: c, digest: c.CartDigest(), tx: tx}.run()
+	res, err := call{Order: o, command: o.interpret(c), digest: c.CartDigest(), tx: tx}.run()
 	if err == nil && c.Op != ledger.OpHoldOrder {
 		o.recordForReconciliation(c, res.Replayed)
 	}
 	return res, err
 }
 
+// interpret returns c, or a copy that says what c means for this ID.
+func (o *Order) interpret(c *ledger.Command) *ledger.Command {
+	onlyTotal := c.Order.Total != nil && len(c.Order.Lines) == 0
+	paysReservations := c.Order.Paid && o.IsReservations()
+	if !onlyTotal && !paysReservations {
+		return c
+	}
+
+	command, request := *c, *c.Order
+	command.Order = &request
+	if onlyTotal {
+		request.Lines = []ledger.PricedLine{{ID: wholeOrderLine, Quantity: 1, Price: *request.Total}}
+	}
+	if paysReservations { // they compare no payment, so their commit can always be rejected
+		request.Paid = false
+	}
+	return &command
+}
+
 // recordForReconciliation records what statements and order files need to know of an accepted command.
 func (o *Order) recordForReconciliation(c *ledger.Command, replayed bool) {
 	h := o.History
+	if !h.IsOrder() && h.Started() {
+		return
+	}
+
 	if p := h.Payment(c.ID); p != nil && p.Channel == "" && c.Order.Channel != "" {
 		p.Channel, p.Indexed = c.Order.Channel, false
 	}
@@ -51,9 +73,7 @@ func (c call) run() (ledger.Result, error) {
 	if p := c.Pending; p != nil {
 		own := p.requestedBy(c.command, c.digest)
 		if c.bringsResults() {
-			if err := c.advance(c.command.Order.Refusals); err != nil {
-				return ledger.Result{}, err
-			}
+			c.advance(c.command.Order.Refusals)
 		}
 		if own {
 			return c.complete(p, true)
@@ -71,7 +91,7 @@ func (c call) run() (ledger.Result, error) {
 	if c.overfull {
 		return ledger.Result{}, Overfull(c.ID)
 	}
-	if r := checkArchived(c.Benefits); r != nil {
+	if r := checkArchived(c.benefits()); r != nil {
 		return ledger.Result{}, r
 	}
 	return c.execute()
@@ -82,6 +102,10 @@ func (c call) execute() (ledger.Result, error) {
 	if c.command.RepairsOrder() {
 		return runRepair(c)
 	}
+	if c.command.Op == ledger.OpCommitOrder && c.command.Order.CollectBy.IsZero() && c.IsReservations() {
+		return c.perform(beginCommitOfReservations)
+	}
+
 	if r := cmp.Or(checkCartCommit(c), checkCollection(c), checkUndoneID(c), checkOmitted(c)); r != nil {
 		return ledger.Result{}, r
 	}
@@ -197,7 +221,7 @@ func (c call) ownPending(steps *ledger.PendingSteps, number uint64, replayed boo
 
 func (c call) result(standing revision.Standing, replayed bool) ledger.Result {
 	view := viewOf(c.Order, standing)
-	view.Note = cmp.Or(grossNote(c), oldQuoteNote(c), omittedLineNote(c, standing), commitNote(c, standing))
+	view.Note = cmp.Or(grossNote(c), omittedLineNote(c, standing), commitNote(c, standing), foreignNote(standing))
 	if c.command.RepairsOrder() {
 		view.Repair = repairOutcome(c)
 	}

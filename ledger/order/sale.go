@@ -72,21 +72,21 @@ func (o *Order) SoldWithoutBenefit() bool {
 			return revision.IsPaid(&a) && firstSpent(&a).Sub(o.Paid) <= paymentSpan
 		})
 	}
-	return !o.Paid.IsZero() && !slices.ContainsFunc(o.Benefits, mayBeSpentAtOnce)
+	return !o.Paid.IsZero() && !slices.ContainsFunc(o.benefits(), mayBeSpentAtOnce)
 }
 
 // Sale returns the order's account. It is nil if the order has no total, or if a benefit that it has bought is only a stub.
-// Like [Order.Summarize], it changes o.
 func (o *Order) Sale() *Sale {
-	if s := o.standing(); !s.HasAccount() || s.Account.Benefits.Archived {
+	s := o.standing()
+	if !s.HasAccount() || s.Account.Benefits.Archived {
 		return nil
 	}
 
 	summary, err := o.Summarize()
-	if missing := err != nil; missing || !o.History.Funding().HasAccount() {
+	if missing := err != nil; missing {
 		return nil
 	}
-	return o.saleOf(o.standing(), summary.Order.Bill.Verdict)
+	return o.saleOf(s, summary.Order.Bill.Verdict)
 }
 
 func (o *Order) saleOf(s revision.Standing, verdict ledger.Verdict) *Sale {
@@ -97,7 +97,7 @@ func (o *Order) saleOf(s revision.Standing, verdict ledger.Verdict) *Sale {
 		Payments: a.Settled.Amount, StoreCredit: a.Returns.Credited, WrittenOff: a.WrittenOff(),
 	}
 
-	for _, res := range o.Benefits {
+	for _, res := range o.benefits() {
 		for i := range res.Attempts {
 			leg := &res.Attempts[i].Leg
 			if ofWallet := res.Attempts[i].Charge != nil; ofWallet && leg.Currency == sale.Currency {

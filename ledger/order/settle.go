@@ -30,7 +30,13 @@ func (c call) settle() (*ledger.PendingSteps, error) {
 
 // startPaymentWork starts the next change that the order's payments call for, if any. No change may be pending.
 func startPaymentWork(o *Order) {
-	updateHistory(o)
+	h := o.History
+	h.Accepted, h.Decided = o.Accepted, o.Revision
+	if o.IsReservations() {
+		o.Due = time.Time{}
+		return
+	}
+	h.ForgetWithoutLines()
 
 	switch work := o.settlement().Next(); {
 	case work.Spend != nil:
@@ -56,27 +62,7 @@ func workCommand(o *Order, op ledger.Op, id string) ledger.Command {
 	}
 }
 
-// updateHistory tells the history what has happened without it: the row's revisions, and commands on single benefits.
-func updateHistory(o *Order) {
-	h := o.History
-	h.Accepted, h.Decided = o.Accepted, o.Revision
 
-	if o.Accepted > 0 {
-		adopt(o)
-	}
-	if h.Started() && !o.folded {
-		o.settlement().Amend()
-		o.folded = true
-	}
-}
-
-// adopt starts the history of an order that has benefits from before it had one.
-func adopt(o *Order) {
-	if !o.History.Started() {
-		o.settlement().Adopt(o.Released)
-		o.folded = o.History.Started()
-	}
-}
 
 // trimSteps returns the steps that bring holds down to the change's targets.
 func trimSteps(o *Order) (steps []ledger.Command) {

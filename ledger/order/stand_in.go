@@ -33,17 +33,13 @@ func (f refunder) planStandIns(r *revision.Refund) (standIns []ledger.CartBenefi
 		return nil, err
 	}
 
-	quoteBytes := 0
 	for i, s := range shares {
-		quote, err := f.quoteOfShare(r, &s)
+		quote, err := f.quoteOfShare(&s)
 		if err != nil {
 			return nil, err
 		}
 
-		quoteBytes += quoteSize(quote)
-		if quoteBytes > ledger.MaxCartQuoteBytes {
-			break
-		}
+		
 
 		code := f.benefit(s.Benefit).Attempt(s.Attempt).CodeID()
 		standIns = append(standIns, ledger.CartBenefit{
@@ -65,24 +61,24 @@ func (f refunder) opensStandIn(s *revision.Share) bool {
 	if res == nil {
 		return true
 	}
-	return !isArchived(res) && revision.InCart(res) == nil && lastNumber(res) < ledger.MaxAttempts
+	return !isArchived(res) && !revision.IsForeign(res) && revision.InCart(res) == nil && lastNumber(res) < ledger.MaxAttempts
 }
 
-// quoteOfShare returns a quote of the lines that a share has refunded, or nil if it has none.
-func (f refunder) quoteOfShare(r *revision.Refund, s *revision.Share) (*ledger.Quote, error) {
+// quoteOfShare returns the quote by which a stand-in has the funders of its share, or nil if that has none.
+func (f refunder) quoteOfShare(s *revision.Share) (*ledger.Quote, error) {
 	res := f.benefit(s.Benefit)
-	earlier, err := f.allocation(res, res.Attempt(s.Attempt))
-	if earlier == nil || err != nil {
+	if !res.Attempt(s.Attempt).Quoted() {
+		return nil, nil
+	}
+
+	earlier, err := f.tx.Allocation(res.Key, s.Attempt)
+	if err != nil {
 		return nil, err
 	}
 
-	empty := earlier.Quote
-	empty.Lines = nil
-	quote, err := f.withLinesOfShare(empty, r, s)
-	if err != nil || sum(amountsOfLines(quote)) == 0 {
-		return nil, err
-	}
-	return new(scaled(quote, s.Amount)), nil
+	quote := earlier.Quote
+	quote.Lines = []ledger.QuoteLine{{ID: wholeOrderLine, Quantity: 1, Amount: s.Amount}}
+	return &quote, nil
 }
 
 // standInStep returns the step that holds the stand-in b of the displaced attempt, or that commits its hold.

@@ -54,25 +54,21 @@ type Success struct {
 	IsCollection bool
 }
 
-// Summarize describes the order, or rejects one that does not exist. It changes o, which must not be stored afterwards.
+// Summarize describes the order, or rejects one that does not exist.
 func (o *Order) Summarize() (*Summary, error) {
 	if !o.exists() {
 		return nil, errNotFound(o.ID)
 	}
 	h := o.History
-	s := &Summary{Last: o.Revision, Changing: !o.Due.IsZero(), Archived: slices.ContainsFunc(o.Benefits, isArchived)}
+	s := &Summary{Last: o.Revision, Changing: !o.Due.IsZero(), Archived: slices.ContainsFunc(o.benefits(), isArchived)}
 
-	switch {
-	case o.Pending != nil:
+	if o.Pending != nil {
 		s.Last = max(s.Last, o.Pending.Revision)
-	case h.Started():
-		o.settlement().Amend()
-	case o.Accepted > 0:
-		adopt(o)
 	}
 
 	standing := o.standing()
 	s.Order = viewOf(o, standing)
+	s.Order.Note = foreignNote(standing)
 	s.State = stateOf(o, s.Order)
 	s.Successes = successesOf(h, standing, s.Order.Bill.Currency)
 
@@ -82,13 +78,16 @@ func (o *Order) Summarize() (*Summary, error) {
 	}
 
 	s.Paid, _ = h.Payments.LastPurchase()
-	if h.Refunds.HasReversal() {
-		s.Paid = s.Order.Bill.Revision
+	if h.Refunds.HasReversal() && standing.Paid != nil {
+		s.Paid = standing.Paid.Number
+		if standing.HasTotal() && standing.Gap.Verdict == ledger.VerdictUnpaid {
+			s.Paid = 0
+		}
 	}
 
 	// Halfway through a payment or a refund, the amounts prove nothing.
 	movesMoney := s.Changing && (o.Pending == nil || o.Pending.Command.Op != ledger.OpHoldOrder)
-	if bill := &s.Order.Bill; movesMoney && len(s.Successes) > 0 {
+	if bill := &s.Order.Bill; movesMoney && len(s.Successes) > 0 && bill.Verdict != 0 {
 		bill.Verdict, bill.Difference = ledger.VerdictReview, 0
 		bill.Owed = min(bill.Owed, h.Owing.Reported)
 		bill.ToCollect, bill.CollectBy = h.Collecting.Amount, h.Collecting.By
@@ -101,7 +100,7 @@ func (o *Order) Summarize() (*Summary, error) {
 		}
 
 		// Any other unsettled payment is being spent, or is one of several parts.
-		if p.Outcome == revision.Succeeded && (p.Settled || h.LacksRevisionOf(p)) {
+		if s.Order.Bill.Verdict != 0 && p.Outcome == revision.Succeeded && (p.Settled || h.LacksRevisionOf(p)) {
 			s.Order.Note = cmp.Or(standing.Problems().OfPayment(p).Note(), s.Order.Note)
 		}
 	}
@@ -182,7 +181,7 @@ func stateOf(o *Order, view *ledger.Order) ledger.State {
 func paidState(o *Order) ledger.State {
 	paid, _ := o.History.Payments.LastPurchase()
 	whole := slices.ContainsFunc(o.History.Refunds, func(r revision.Refund) bool { return r.Whole() && r.Revision == paid })
-	refunded := slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool {
+	refunded := slices.ContainsFunc(o.benefits(), func(res *ledger.Reservation) bool {
 		a := lastPaid(res)
 		return a != nil && (a.Leg.Reversed > 0 || a.State == ledger.StateReversed)
 	})

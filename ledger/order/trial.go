@@ -15,7 +15,7 @@ func (o *Order) Trial(c *ledger.Command) (hold *ledger.Command, own int64) {
 	o.onTrial = true
 	pins := o.settlement().Pins()
 
-	for _, res := range o.Benefits {
+	for _, res := range o.benefits() {
 		a := revision.Active(res)
 		if a == nil || a.Leg.Bucket.Budget != c.Budget {
 			continue

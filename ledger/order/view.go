@@ -7,35 +7,52 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-func viewOf(o *Order, standing revision.Standing) *ledger.Order {
-	view := viewOfBenefits(o, standing.Shown())
+func viewOf(o *Order, standing revision.Standing) (view *ledger.Order) {
+	if o.History.IsOrder() {
+		view = viewOfBenefits(o, standing.Shown())
+	} else {
+		view = viewOfReservations(o)
+	}
+
 	view.Bill = billOf(o, standing)
 	return view
 }
 
-// billOf returns the order's bill. An order without a recorded revision has only a verdict.
+// billOf returns the bill of an ID. Reservations have no verdict.
 func billOf(o *Order, standing revision.Standing) ledger.Bill {
+	mayBeArchivedOrder := func(res *ledger.Reservation) bool { return isArchived(res) && res.InCart }
+
 	switch {
-	case o.History.Current() != nil:
+	case o.History.Started():
 		return standing.Bill(o.Now)
-	case !o.paid() && len(o.History.Payments.Successes()) == 0:
-		return ledger.Bill{Verdict: ledger.VerdictUnpaid}
-	case paidState(o) == ledger.StateReversed:
-		return ledger.Bill{Verdict: ledger.VerdictRefunded}
-	case !o.paid(), slices.ContainsFunc(o.Benefits, isArchived): // the archive keeps no payments
+	case slices.ContainsFunc(o.Benefits, mayBeArchivedOrder):
+		return ledger.Bill{Verdict: archivedVerdict(o)}
+	case o.IsReservations():
+		return ledger.Bill{}
+	case len(o.History.Payments.Successes()) > 0: // the payment has overtaken the first revision
 		return ledger.Bill{Verdict: ledger.VerdictReview}
 	default:
-		return ledger.Bill{Verdict: ledger.VerdictShip}
+		return ledger.Bill{Verdict: ledger.VerdictUnpaid}
+	}
+}
+
+// archivedVerdict returns what the benefits alone tell. The archive keeps no payments, so it is never ship.
+func archivedVerdict(o *Order) ledger.Verdict {
+	switch {
+	case !o.paid():
+		return ledger.VerdictUnpaid
+	case paidState(o) == ledger.StateReversed:
+		return ledger.VerdictRefunded
+	default:
+		return ledger.VerdictReview
 	}
 }
 
 func viewOfBenefits(o *Order, r *revision.Revision) *ledger.Order {
-	if r == nil {
-		return viewOfReservations(o)
-	}
+	
 
 	view := &ledger.Order{Revision: r.Number}
-	for _, res := range o.Benefits {
+	for _, res := range o.benefits() {
 		a := revision.Latest(res)
 		if a == nil {
 			continue
@@ -51,10 +68,10 @@ func viewOfBenefits(o *Order, r *revision.Revision) *ledger.Order {
 	return view
 }
 
-// viewOfReservations is the View of an order without a recorded revision.
+// viewOfReservations is the view of an ID that is no order.
 func viewOfReservations(o *Order) *ledger.Order {
 	view := &ledger.Order{Revision: o.Accepted}
-	for _, res := range o.Benefits {
+	for _, res := range o.benefits() {
 		a := revision.Latest(res)
 		refunded := a != nil && a.State == ledger.StateReversed
 		if refunded || revision.InCart(res) != nil {

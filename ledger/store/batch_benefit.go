@@ -31,11 +31,16 @@ func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
 	}
 
 	row := b.rows.Row(c.Key)
-	if r := b.checkSingleCommit(c, row); r != nil {
-		return r
+	c = row.Value.Retarget(c)
+
+	// The order is loaded if the row can belong to one. An overfull order takes nothing but commands on single benefits.
+	if o := b.rows.Order(wholeOrder(c.Key)); o != nil && o.Unusable == nil {
+		if r := o.CheckSingle(c, &row.Value); r != nil {
+			return r
+		}
 	}
 
-	err := b.decide(row.Value.Retarget(c), row, row.Value.Fence, out)
+	err := b.decide(c, row, row.Value.Fence, out)
 
 	if out.Reroute != nil {
 		if b.rerouted == nil {
@@ -46,19 +51,6 @@ func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
 	return err
 }
 
-// checkSingleCommit rejects a caller's new Commit of one benefit, if the order has money due.
-func (b *batch) checkSingleCommit(c *ledger.Command, row *rows.Row) *ledger.Rejection {
-	if c.Op != ledger.OpCommit || c.Omitted.Kind == ledger.OmitsNothing || c.Repeats(&row.Value) {
-		return nil
-	}
-
-	o := b.rows.Order(ledger.OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order})
-	hasHistory := o != nil && o.Unusable == nil
-	if !hasHistory {
-		return nil
-	}
-	return o.History.Folded(o.Benefits).CheckSingleCommit()
-}
 
 // decide decides and applies a command on one benefit, as if its row had the given fence. The command is a caller's, or a
 // step of a command on a whole order.
@@ -231,10 +223,22 @@ func (b *batch) supply(c *ledger.Command, v *ledger.View, target *benefitRows, d
 
 // loadCode loads the state of the command's code into v.
 func (b *batch) loadCode(c *ledger.Command, v *ledger.View) error {
-	if c.Op.Opens() {
-		return b.codes.Check(c, v)
+	if !c.Op.Opens() {
+		return b.codes.CheckHeld(c.Key.Tenant, v.Row.Attempt(c.Attempt), v)
 	}
-	return b.codes.CheckHeld(c.Key.Tenant, v.Row.Attempt(c.Attempt), v)
+	if err := b.codes.Check(c, v); err != nil || v.Code.Refusal != nil {
+		return err
+	}
+
+	// A coupon of 10 that one ID reserved under three keys would give 30. A gift card is money, and may pay several benefits.
+	if isCoupon := v.Budget != nil && v.Budget.Kind != ledger.KindWallet; !isCoupon {
+		return nil
+	}
+	repeated, err := b.rows.HasCodeElsewhere(c)
+	if repeated {
+		v.Code.Refusal = ledger.RefuseCode(ledger.CodeRepeated)
+	}
+	return err
 }
 
 // carryOut applies a complete decision to the overlay, unless a rule of the store forbids it.

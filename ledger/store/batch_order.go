@@ -18,8 +18,8 @@ func (b *batch) runWholeOrder(c *ledger.Command, out *Applied) error {
 
 	runErr := b.runOrder(c, out)
 
-	// The customer has paid 40 that the order has no room to record, so the rejection also opens a case.
-	losesPayment := runErr != nil && c.Order.Paid && isOverfull(runErr)
+	// The customer has paid 40 that no order records, so the rejection also opens a case.
+	losesPayment := runErr != nil && c.Order.Paid && (isOverfull(runErr) || b.isRefusedByReservations(c, runErr))
 	if losesPayment {
 		if err := b.reportRejectedPayment(c); err != nil {
 			return b.abort(err)
@@ -136,6 +136,13 @@ func isOverfull(err error) bool {
 	return errors.As(err, &r) && r.Code == ledger.OperationLimit && r.Field == "order_id"
 }
 
+// isRefusedByReservations reports whether err is the final answer of reservations to the commit c.
+func (b *batch) isRefusedByReservations(c *ledger.Command, err error) bool {
+	r, isRejection := errors.AsType[*ledger.Rejection](err)
+	o := b.rows.Order(c.Key)
+	return isRejection && !r.Code.Retryable() && o.Unusable == nil && o.IsReservations()
+}
+
 // reportRejectedPayment stores the fact that opens a case for a paid commit.
 func (b *batch) reportRejectedPayment(c *ledger.Command) error {
 	if b.dryRun {
@@ -143,7 +150,11 @@ func (b *batch) reportRejectedPayment(c *ledger.Command) error {
 	}
 
 	report := fact.OfPaidCommit(c.Key.Tenant, c.Key.Order, c.ID, 0)
-	return b.s.Due.SubmitPlanned(b.tx, &fact.View{Now: b.now}, []fact.Fact{report})
+	view := &fact.View{Now: b.now}
+	if o := b.rows.Order(c.Key); o.Unusable == nil {
+		view = b.factView(o)
+	}
+	return b.s.Due.SubmitPlanned(b.tx, view, []fact.Fact{report})
 }
 
 // abort returns err, and makes it abort the attempt even if it is a rejection. An order that has changed must not be

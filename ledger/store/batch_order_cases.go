@@ -46,7 +46,7 @@ func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) e
 func (b *batch) reportGaps() error {
 	var unbalanced []facts.Unbalanced
 	for _, o := range b.rows.Orders() {
-		if o.Unusable != nil || o.Pending != nil {
+		if o.Unusable != nil || o.Pending != nil || !o.History.IsOrder() {
 			continue
 		}
 

@@ -18,12 +18,6 @@ func (t orderTransaction) Allocation(key ledger.OrderKey, attempt uint32) (*ledg
 	return v.Allocation, err
 }
 
-// Split returns the allocation of an attempt that has a quote, and the breakdown of one of its refunds.
-func (t orderTransaction) Split(key ledger.OrderKey, attempt uint32, refund string) (*ledger.Allocation, *ledger.Split, error) {
-	var v ledger.View
-	err := t.rows.LoadAllocation(&ledger.Command{Op: ledger.OpReinstate, Key: key, Attempt: attempt, ID: refund}, &v)
-	return v.Allocation, v.Split, err
-}
 
 // prefetchRefundedCards issues the reads that AreUnusable needs.
 func (b *batch) prefetchRefundedCards(cmds []*ledger.Command) {

@@ -62,6 +62,10 @@ func omittedOfHold(m *cofferv1.HoldOrderRequest) ledger.Omission {
 	if i := slices.IndexFunc(m.GetLines(), lacksPrice); i >= 0 {
 		return ledger.Omission{Kind: ledger.OmitsPriceOfLine, Item: i}
 	}
+
+	if len(m.GetLines()) == 0 && m.TotalMinor == nil {
+		return ledger.Omission{Kind: ledger.OmitsLines}
+	}
 	return ledger.Omission{}
 }
 

@@ -34,7 +34,7 @@ func (r *Runner) runOrderStep(ctx context.Context, c *saga.Call, cmd ledger.Comm
 	res, err := r.do(ctx, cmd)
 	var rejected *ledger.Rejection
 	if c.Message == saga.Try && cmd.Op == ledger.OpCommitOrder && errors.As(err, &rejected) && len(rejected.Refusals) > 0 {
-		// A commit that began in store format 3 may have spent some expired holds before it was rejected. The saga does not
+		// The commit of reservations may have spent some expired holds before it was rejected. The saga does not
 		// compensate a rejected step, so refund those commits here.
 		cancelCall, refundReply := *c, *reply
 		cancelCall.Message = saga.Cancel
@@ -110,11 +110,11 @@ func isDefinite(err error) bool {
 	return errors.As(err, &r) && !r.Code.Retryable() && r.Code != ledger.Fenced && r.Code.Info().Class != ledger.ClassInternal
 }
 
-// reversePayment compensates a commit_order step if its order has a total, and reports whether it has. The step counts as
+// reversePayment compensates a commit_order step if its ID is an order, and reports whether it has. The step counts as
 // a payment there, so the order would still ship if only its benefits returned.
 func (r *Runner) reversePayment(ctx context.Context, c *saga.Call, order ledger.OrderKey) (bool, error) {
 	res, err := r.do(ctx, ledger.ResumeOrder(order.Tenant, order.Order))
-	if err != nil || res.Order.Bill.Total == nil {
+	if err != nil || res.Order.Bill.Total == nil || res.Order.Bill.Verdict == 0 {
 		return false, err
 	}
 

@@ -25,35 +25,8 @@ func (h *History) CheckNamed(named uint64) *ledger.Rejection {
 	return requiredWithTotal(ledger.OmitsRevision)
 }
 
-// CheckSingleCommit rejects a caller's Commit of one benefit while money is due. Such a commit buys the current revision
-// if it leaves no benefit open, so the coupon of 10 would ship the cart of 1,000.
-func (h *History) CheckSingleCommit() *ledger.Rejection {
-	if !h.awaitsPayment() {
-		return nil
-	}
-	return &ledger.Rejection{
-		Code: ledger.IllegalState, Field: "order_id", Message: "has a total that is not paid, so its benefits cannot be committed singly",
-		Instead: "commit the whole order, with the revision, the amount and the ID of the payment",
-	}
-}
 
-// awaitsPayment reports whether the current revision has money due, and nobody has bought it.
-func (h *History) awaitsPayment() bool {
-	r := h.Current()
-	return r.hasTotal() && r.Price.Due > 0 && !h.IsBought(r.Number)
-}
 
-// checkedCommits returns the payment IDs of the commits of benefits that r has held and not yet spent. Only those have
-// met [History.CheckSingleCommit]. With money due, they were accepted before store format 10, as the shop's word on a payment.
-func (r *Revision) checkedCommits(changed Benefits) []string {
-	var held Benefits
-	for _, res := range changed {
-		if cost := r.Cost(res.Key.Benefit); cost != nil && cost.State == Open {
-			held = append(held, res)
-		}
-	}
-	return held.paymentIDs(isCommit)
-}
 
 // countUnstatedAsZero is called before the order gets its first revision, which has a total. A success that came earlier
 // could not be refused for lack of an amount. It would count as whatever is due, so it counts as 0 until a repeat states more.

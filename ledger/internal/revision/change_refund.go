@@ -6,10 +6,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// ScopeOf returns the scope of a new refund that is no reversal, and its Spare and Postponed.
-func (s Standing) ScopeOf(request *ledger.RefundRequest) (scope Scope, spare, postponed bool) {
-	return s.Paid.rules().scopeOf(s, request)
-}
 
 // RecordRepaid records what r, which refunds the whole order, gives back. A duplicate needs a refund of its own.
 func RecordRepaid(s Standing, r *Refund) {

@@ -17,10 +17,30 @@ import (
 //
 // In the last two, the paid revision stays in force if a kept wallet or an exchange shows that the customer has its goods.
 
-// IsReversal reports whether a request gives back a payment, and no goods.
+// IsReversal reports whether a request gives back a payment, and no goods. Beside a ReversePayment, that can be a refund of
+// everything that names its payment, as a repair does.
 func (s Standing) IsReversal(request *ledger.RefundRequest) bool {
 	ofWholePayment := request.Everything && s.history.Payments.isSettledSuccess(request.Payment)
-	return request.Reversal || ofWholePayment && s.Paid.rules().isReversal(s, request)
+	if request.Reversal || !ofWholePayment || !s.HasTotal() {
+		return request.Reversal
+	}
+
+	// The customer has paid the 40 twice, and keeps the goods when one payment is refunded.
+	p := s.history.Payment(request.Payment)
+	unneeded := !s.Account.Needs(s.MoneyOf(p))
+	duplicate := s.Gap.Excess() > 0 && s.isSpare(p.ID)
+	return request.KeepWallets || unneeded || duplicate
+}
+
+// isCoveredWithout reports whether r is still paid once the given amounts of its benefits have gone back.
+func (s Standing) isCoveredWithout(r *Revision, amounts map[string]int64) bool {
+	var sum int64
+	s.Benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
+		if a.Leg.Currency == r.Price.Currency {
+			sum += amounts[benefit]
+		}
+	})
+	return s.accountOf(r).IsCoveredWithout(sum)
 }
 
 // ReversalPlan says which benefits a reversal returns.
@@ -29,8 +49,7 @@ type ReversalPlan struct {
 	Scope Scope
 	// Amounts is by benefit key. It lists a zero-cost benefit if its use returns.
 	Amounts map[string]int64
-	// Purchases lists those whose lines leave the quotes. Fallback is the revision that applies again, or nil.
-	Purchases []uint64
+	// Fallback is the revision that applies again, or nil.
 	Fallback  *Revision
 }
 
@@ -57,7 +76,7 @@ func PlanReversal(s Standing, r *Refund, kept []string) *ReversalPlan {
 	}
 
 	// Nothing is left to return, or the payment was a duplicate.
-	if s.Paid == nil || h.refundedAsWhole(s.Paid) || s.Paid.rules().isCoveredWithout(after, nil) {
+	if s.Paid == nil || h.refundedAsWhole(s.Paid) || after.isCoveredWithout(s.Paid, nil) {
 		return plan
 	}
 
@@ -76,13 +95,13 @@ func PlanReversal(s Standing, r *Refund, kept []string) *ReversalPlan {
 	// If the second goes back, 3 return, and the first revision applies again. Without any payment left, all 13 return.
 	planner.fallBack(s.fallbacks())
 
-	if plan.Fallback.hasLines() && (Lines{s, plan.Fallback}).hasLaterReturns() {
+	if plan.Fallback != nil && (Lines{s, plan.Fallback}).hasLaterReturns() {
 		return onlyMoney(h)
 	}
 
 	// An exchange has cost the 16 that were owed, and 9 that are disputed. The customer may have its goods, so the order lacks
 	// the 9 instead of owing the 16 again.
-	if r.Request.KeepWallets && plan.Fallback.hasLines() && after.accountOf(plan.Fallback).Owed > 0 {
+	if r.Request.KeepWallets && plan.Fallback != nil && after.accountOf(plan.Fallback).Owed > 0 {
 		plan.Ends = nil
 	}
 
@@ -109,15 +128,15 @@ type reversalPlanner struct {
 // reverseOwnPurchases takes back what only this payment has paid for, while the paid revision keeps a payment of its own.
 func (p reversalPlanner) reverseOwnPurchases() {
 	s := p.after
-	p.Purchases = slices.DeleteFunc(s.history.Payments.PurchasesOf(p.reversed.ID), s.hasCapturedPayment)
-	if len(p.Purchases) == 0 {
+	purchases := slices.DeleteFunc(s.history.Payments.PurchasesOf(p.reversed.ID), s.hasCapturedPayment)
+	if len(purchases) == 0 {
 		return
 	}
 
 	p.Scope, p.Amounts = OnePayment, map[string]int64{}
 	s.Benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
 		for _, part := range s.portions(benefit, a, nil) {
-			if part.left > 0 && slices.Contains(p.Purchases, part.purchase) {
+			if part.left > 0 && slices.Contains(purchases, part.purchase) {
 				p.Amounts[benefit] += part.left
 			}
 		}
@@ -126,16 +145,16 @@ func (p reversalPlanner) reverseOwnPurchases() {
 
 // fallBack ends the given revisions in turn, until one has a payment of its own or is covered by the others.
 func (p reversalPlanner) fallBack(revisions []*Revision) {
-	payments := p.after.history.Payments
+	
 
 	for _, r := range revisions {
 		amounts := p.spentBeyond(r)
 
 		// The goods of r have come back, and their money has bought others. That r costs nothing now does not pay for those.
-		neededPayment := r.hasLines() && p.reversed.Revision <= r.Number
-		if p.after.isFunded(r.Number) || r.BoughtOnCredit || !neededPayment && r.rules().isCoveredWithout(p.after, amounts) {
+		neededPayment := p.reversed.Revision <= r.Number
+		if p.after.isFunded(r.Number) || r.BoughtOnCredit || !neededPayment && p.after.isCoveredWithout(r, amounts) {
 			p.Scope, p.Amounts, p.Fallback = OnePayment, amounts, r
-			p.Purchases = slices.DeleteFunc(payments.purchases(), func(number uint64) bool { return number <= payments.purchaseOf(r.Number) })
+			
 			return
 		}
 		p.Ends = append(p.Ends, r.Number)
@@ -151,26 +170,13 @@ func (p reversalPlanner) spentBeyond(r *Revision) map[string]int64 {
 		cost := r.Cost(benefit)
 		if cost == nil || cost.Attempt != a.Number {
 			amounts[benefit] = NetSpent(a)
-		} else if beyond := NetSpent(a) - p.staysSpent(r, cost, a); beyond > 0 {
+		} else if beyond := NetSpent(a) - (Lines{p.after, r}).neededOf(benefit); beyond > 0 {
 			amounts[benefit] = beyond
 		}
 	})
 	return amounts
 }
 
-// staysSpent returns what is left of a cost of r after the refunds since. A coupon of 10 has refunded 4 for b, so 6 stay.
-func (p reversalPlanner) staysSpent(r *Revision, cost *Cost, a *ledger.Attempt) (amount int64) {
-	if r.hasLines() {
-		return Lines{p.after, r}.neededOf(cost.Benefit)
-	}
-
-	for _, part := range p.after.portions(cost.Benefit, a, nil) {
-		if part.purchase <= p.after.history.Payments.purchaseOf(r.Number) {
-			amount += part.left
-		}
-	}
-	return min(amount, cost.Amount-cost.StillRefunded(a))
-}
 
 // RecordReversal makes r the reversal that was planned for it.
 func RecordReversal(f Funding, r *Refund, plan *ReversalPlan) {

@@ -10,8 +10,8 @@ import (
 // Accept makes r the current revision.
 func Accept(s Standing, r Revision) {
 	h := s.history
-	if previous := h.Current(); previous != nil && previous.End != Released {
-		r.inheritQuotes(previous, s)
+	if previous := h.Current(); previous.hasLines() && previous.End != Released {
+		r.inheritQuotes(previous, s.Benefits)
 	}
 
 	if r.hasLines() {
@@ -28,6 +28,18 @@ func Accept(s Standing, r Revision) {
 
 	h.Payments.bindWaiting(r.Number)
 	h.forget()
+}
+
+// inheritQuotes gives each cost of r without a quote the one that the previous revision has yet to apply, so that a benefit
+// keeps its funders.
+func (r *Revision) inheritQuotes(previous *Revision, benefits Benefits) {
+	for cost := range r.EachCost() {
+		old := previous.Cost(cost.Benefit)
+		lacksQuote := cost.Quote == nil && cost.State == Open
+		if lacksQuote && old != nil && benefits.sameSource(old, cost) {
+			cost.Quote = old.Quote
+		}
+	}
 }
 
 // completePrice records the circumstances under which a new revision states its total.
@@ -66,10 +78,7 @@ func OtherCurrency(currency string, price *account.Price) *ledger.Rejection {
 // Release ends every unpaid revision, and with it every pin.
 func (h *History) Release() {
 	for r := range each(h.Revisions) {
-		switch {
-		case h.Payments.bought(r.Number): // commands on single benefits may have added to a paid revision
-			r.dropOpenCosts()
-		case h.Payments.Unpaid(r.Number) && r.End != Void:
+		if h.Payments.Unpaid(r.Number) && r.End != Void {
 			r.End = Released
 		}
 	}

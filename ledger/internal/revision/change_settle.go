@@ -9,8 +9,13 @@ type Settlement struct {
 	benefits Benefits
 }
 
-// Settle returns the settlement of an order.
-func Settle(h *History, benefits Benefits) Settlement { return Settlement{h, benefits} }
+// Settle returns the settlement of an order. rows may include foreign ones.
+func Settle(h *History, rows Benefits) Settlement {
+	if h.IsOrder() {
+		rows = rows.WithoutForeign()
+	}
+	return Settlement{h, rows}
+}
 
 func (st Settlement) standing() Standing { return st.Standing(st.benefits) }
 
@@ -179,8 +184,7 @@ func (st Settlement) RecordSpent(id string, number uint64, refusal ledger.Code) 
 		}
 
 		_, unspent := st.benefits.Lacks(cost)
-		cost.State, cost.Quote, cost.Gross = Spent, nil, false
-		cost.Returned = nil
+		cost.State, cost.Quote = Spent, nil
 		if unspent {
 			cost.State = Short
 		}

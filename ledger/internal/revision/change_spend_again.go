@@ -1,6 +1,10 @@
 package revision
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/account"
+)
 
 // The benefits that a reversal has returned are spent again once their revision is paid again: because the reversal was
 // undone, or because another payment has replaced the first.
@@ -48,7 +52,21 @@ func (s Standing) needsShares(r *Refund) bool {
 	}
 
 	spentSince := func(share Share) bool { return !s.Paid.lacksShare(&share, s.Benefits) }
-	return !slices.ContainsFunc(r.Shares, spentSince) && s.Paid.rules().spendsAgain(s, r, reversed)
+	return !slices.ContainsFunc(r.Shares, spentSince) && s.spendsAgain(r, reversed)
+}
+
+// spendsAgain reports whether the order is paid again after the reversal r, and so takes back its shares.
+func (s Standing) spendsAgain(r *Refund, reversed account.Payment) bool {
+	value := r.sumShares(s.Paid.Price.Currency)
+
+	// b has come back since the chargeback, so the coupon would keep only 6 of its 10. Without any goods, it keeps nothing.
+	if value > 0 {
+		value = Lines{s, s.Paid}.lacking(r.Shares)
+		if value == 0 {
+			return false
+		}
+	}
+	return s.Account.SpendsAgain(reversed, value)
 }
 
 // countsOnShares reports whether the paid revision was priced with the benefits that the reversal r has returned. A cart

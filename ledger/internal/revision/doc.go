@@ -4,7 +4,7 @@
 // # Parts
 //
 // The lists are what an order stores, in its [History]: [Revisions], [Payments] and [Refunds]. Each list answers the
-// questions that need no other list. A revision has a [Cost] for each benefit, and may have a total and priced lines.
+// questions that need no other list. A revision has a [Cost] for each benefit, a total and priced lines.
 //
 // The standing is what the lists amount to. [Funding] needs only the history: it says what each payment is worth, and which
 // revision is paid. [Standing] adds the benefits, and has the account and the verdict. [Problems] and [Lines] build on
@@ -15,8 +15,8 @@
 // (problems_case.go). A message is recorded and bound in the transaction that accepts it, by whichever route it comes, and
 // moves nothing yet. The other changes take the standing, and say what must move.
 //
-// Orders without a total have no equation, and are judged by which payments stand. The interface totalRules in total.go is
-// the seam, and unpriced_rules.go has their rules. Skip that file, unpriced_quotes.go and adopt.go to read about priced lines.
+// Only an order has a verdict. reservations.go tells it from reservations, whose stored history may lack lines or a total.
+// Such a history is read for its figures, and decides nothing.
 //
 // # One order
 //
@@ -103,7 +103,4 @@
 //   - paid-again: Those benefits are spent again if the paid revision lacks them (needsShares).
 //
 // A refund has one of five states; refund_state.go has their table.
-//
-// Commands on single benefits do not change the history, which keeps them fast. They mark their reservation instead, and
-// [Settlement.Amend] folds them into the current revision before anything else happens to the order.
 package revision

@@ -63,8 +63,7 @@ type Cause struct {
 	Resent          bool
 }
 
-// Started reports whether the order has a revision. Until then, the rules for single benefits apply to it. h may be
-// nil.
+// Started reports whether the order has a revision. h may be nil.
 func (h *History) Started() bool { return h != nil && len(h.Revisions) > 0 }
 
 // Current returns the last accepted revision or, if that is void, the paid one. It returns nil if there is none. h may
@@ -75,7 +74,7 @@ func (h *History) Current() *Revision {
 	}
 
 	r := h.Revisions.Find(h.Accepted)
-	if r != nil && r.End == Void {
+	if r == nil || r.End == Void { // only a void one can be forgotten
 		return h.lastBought()
 	}
 	return r

@@ -175,8 +175,3 @@ func (ps Payments) PurchasesOf(payment string) []uint64 {
 	return slices.DeleteFunc(ps.purchases(), func(number uint64) bool { return !slices.Contains(ps.ofPurchase(number), p) })
 }
 
-// hasSecondPayment reports whether the purchase of p has had a SecondPayment.
-func (ps Payments) hasSecondPayment(p *Payment) bool {
-	second := func(payment *Payment) bool { return payment.Fault == SecondPayment }
-	return p.Pays() && slices.ContainsFunc(ps.ofPurchase(p.purchase()), second)
-}

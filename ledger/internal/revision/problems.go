@@ -117,8 +117,7 @@ func (pr Problems) paidTwice(p *Payment) *Problem {
 		clause += fmt.Sprint(" as revision ", p.purchase())
 	}
 
-	advice := pr.Paid.rules().adviseDuplicate(pr.Funding, p)
-	return &Problem{Code: CodePaidTwice, Reason: p.describe(clause + advice), unneeded: true}
+	return &Problem{Code: CodePaidTwice, Reason: p.describe(clause), unneeded: true}
 }
 
 // inherited returns the problem of a second payment that is the only one left, or nil. Its customer gets the benefits that

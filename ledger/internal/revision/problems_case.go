@@ -1,15 +1,13 @@
 package revision
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/account"
 )
 
-// A paid order with a total or a reversal has one case for all that keeps it from being shipped.
+// A paid order has one case for all that keeps it from being shipped.
 
 // Case is the state of that case.
 type Case struct {
@@ -20,10 +18,8 @@ type Case struct {
 	Accepted account.Gap
 }
 
-// hasOneCase reports whether the order has this case, instead of one for each problem.
-func (f Funding) hasOneCase() bool {
-	return f.Paid != nil && (f.HasTotal() || f.history.Refunds.HasReversal() || f.history.Case.Reports > 0)
-}
+// hasOneCase reports whether the order is paid, and so has this case instead of one for each problem.
+func (f Funding) hasOneCase() bool { return f.Paid.hasLines() }
 
 // all returns the problems of the settled payments, and of the undos that the order's case covers.
 func (pr Problems) all() (found []*Problem) {
@@ -64,7 +60,7 @@ func (pr Problems) inOneCase(problem *Problem) *Problem {
 
 // explains reports whether the problem contributes to an open gap of the paid revision r.
 func (p *Problem) explains(gap account.Gap, r *Revision) bool {
-	shown := r.rules().verdictOf(p)
+	shown := p.verdictIn(r)
 	return gap != account.Gap{} && (shown == 0 || shown == gap.Verdict || gap.Verdict == ledger.VerdictReview)
 }
 
@@ -78,23 +74,6 @@ func (pr Problems) Missing() (*Payment, []Missing) {
 	return nil, nil
 }
 
-// DescribeGap returns the evidence for the open gap.
-func (s Standing) DescribeGap() string {
-	parts := s.Paid.rules().describe(s)
-
-	if twice := s.history.Refunds.find(s.reversesPayout); twice != nil {
-		const format = "payment %s was paid out in full and also reversed (%s), so the customer has got money back twice"
-		parts = append(parts, fmt.Sprintf(format, ledger.Excerpt(twice.Request.Payment), ledger.Excerpt(twice.ID)))
-	}
-
-	for _, problem := range s.Problems().all() {
-		if problem.explains(s.OpenGap, s.Paid) {
-			parts = append(parts, problem.Reason)
-		}
-	}
-	return strings.Join(parts, "; ")
-}
-
 // AcceptGap records that a person accepts the order as it is.
 func AcceptGap(s Standing) {
 	h := s.history
@@ -102,20 +81,15 @@ func AcceptGap(s Standing) {
 		return
 	}
 
-	// Priced lines take the difference into their prices, so that only doubts remain to be accepted.
-	if h.HasLines() {
-		h.Owing.Concessions = s.Account.Accept()
-		s = s.recomputed()
-	}
+	// The lines take the difference into their prices, so that only doubts remain to be accepted.
+	h.Owing.Concessions = s.Account.Accept()
+	s = s.recomputed()
 	h.Case.Accepted, h.Case.Reported = s.OpenGap, account.Gap{}
 }
 
 // GivenUp returns the money that the order has let go of so far: that of its returns and goodwill, and the shortfalls that
 // a person has accepted or written off. No benefit has a receipt for it.
 func (s Standing) GivenUp() int64 {
-	if !s.history.HasLines() {
-		return max(0, -s.history.Case.Accepted.Amount)
-	}
 	return s.Account.Returns.InMoney + max(0, s.Account.Returns.Waived)
 }
 
@@ -123,7 +97,11 @@ func (s Standing) GivenUp() int64 {
 // Neither may what is to collect.
 func ForgetAccepted(s Standing) {
 	h := s.history
-	if left := s.Account.Returns.Concessions; h.HasLines() && left != h.Owing.Concessions {
+	if !h.HasLines() {
+		return
+	}
+
+	if left := s.Account.Returns.Concessions; left != h.Owing.Concessions {
 		h.Owing.Concessions = left
 		s = s.recomputed()
 	}
@@ -136,6 +114,10 @@ func ForgetAccepted(s Standing) {
 
 // ReportPayments returns the successes that have a problem which nothing reports yet, and marks them as reported.
 func ReportPayments(s Standing) (found []Payment) {
+	if s.history.IsReservations(s.Benefits) {
+		return nil
+	}
+
 	for p := range each(s.history.Payments) {
 		if !p.Reported && p.Outcome == Succeeded && s.Problems().OfPayment(p).NeedsCase() {
 			p.Tracked, p.Reported = true, true

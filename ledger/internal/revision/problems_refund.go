@@ -59,17 +59,12 @@ func (pr Problems) unmoved(r *Refund) *Problem {
 
 // revived returns the problem of a payment whose case the undone refund r had closed, or nil.
 func (pr Problems) revived(r *Refund) *Problem {
-	if p := pr.history.Payment(r.Request.Payment); r.Spare && p != nil && pr.history.Payments.hasSecondPayment(p) {
-		return pr.paidTwiceAgain(r, p)
+	if !pr.history.IsOrder() {
+		return nil
 	}
 
 	for p := range each(pr.history.Payments) {
 		if p.Outcome != Succeeded || pr.history.Refunds.lastUndoOf(p) != r {
-			continue
-		}
-
-		// The refunds of both payments have failed. With a case for each, two people could refund one each.
-		if !r.Spare && p.Fault == SecondPayment && pr.ReportedByUndo(p) {
 			continue
 		}
 		if problem := pr.OfPayment(p); problem != nil {
@@ -79,28 +74,14 @@ func (pr Problems) revived(r *Refund) *Problem {
 	return nil
 }
 
-// paidTwiceAgain returns the problem after the refund r of one of two payments has failed, whichever of them was first.
-func (pr Problems) paidTwiceAgain(r *Refund, p *Payment) *Problem {
-	if pr.lastSpareUndoOf(p.purchase()) != r || !pr.counts(p) || len(pr.duplicates(p, p.purchase())) == 0 {
-		return nil
-	}
-	return pr.paidTwice(p)
-}
 
 // ReportedByUndo reports whether the fact of an undone refund has the case for the problem of p.
 func (pr Problems) ReportedByUndo(p *Payment) bool {
 	r := pr.history.Refunds.lastUndoOf(p)
-	if p.Fault == SecondPayment {
-		r = pr.lastSpareUndoOf(p.Original)
-	}
+	
 	return r != nil && r.Reported && pr.revived(r) != nil
 }
 
-// lastSpareUndoOf is like lastUndoOf for the duplicate payments of a purchase.
-func (pr Problems) lastSpareUndoOf(purchase uint64) *Refund {
-	payments := pr.history.Payments.ofPurchase(purchase)
-	return pr.history.Refunds.Last(func(r *Refund) bool { return r.Undone && r.Spare && slices.ContainsFunc(payments, r.givesBack) })
-}
 
 // UnusablePart returns how much of a share the customer could not spend when it returned, unless r is undone.
 func (r *Refund) UnusablePart(s *Share, benefits Benefits) int64 {

@@ -41,13 +41,14 @@ type Refund struct {
 	// Revision is the one that was paid at that time.
 	Revision uint64
 	Shares   []Share
-	// Unmatched selects the lines of the request that no quote has.
+	// Unmatched selects the lines of the request that no quote had. Like Spare and Unquoted, it is only in stored refunds of
+	// orders without lines.
 	Unmatched LineSet
 	// Kept lists the wallet benefits that a refund of everything has left spent.
 	Kept []string
 	// Postponed is set if a benefit has no share yet; see [Progress.IsCovered].
 	Postponed bool
-	// Spare is set if the refund returns a payment that the order does not need. Only an order without a total has those.
+	// Spare is set if the refund returns a payment that the order does not need.
 	Spare bool
 	Scope Scope
 
@@ -64,8 +65,7 @@ type Refund struct {
 	// Unquoted lists the benefits that a refund of lines has left out for lack of a quote. Unusable lists those whose
 	// shares the customer cannot spend.
 	Unquoted, Unusable []string
-	// Requotes lists the quotes that change with the shares. The undo replaces it.
-	Requotes []Requote
+	
 
 	// Repair is nil unless the refund is the repair of a case.
 	Repair *Repair
@@ -149,7 +149,7 @@ const (
 type Share struct {
 	ledger.BenefitAmount
 	Attempt uint32
-	// Lines is empty for a refund by amount.
+	// Lines is set only in the stored refunds of orders without lines.
 	Lines LineSet
 	// Done is set once the order has seen the share refunded or, after an undo, taken back.
 	Done bool
@@ -163,15 +163,6 @@ func ShareOf(res *ledger.Reservation, a *ledger.Attempt, amount int64) Share {
 	}
 }
 
-// Requote changes the unrefunded order lines that a benefit pays for.
-type Requote struct {
-	Benefit string
-	Attempt uint32
-	From    []ledger.QuoteLine
-	To      ledger.Quote
-	// OfUndo is set if it belongs to the refund's undo.
-	OfUndo bool
-}
 
 // LineSet has one bit for each line of a request.
 type LineSet uint64
@@ -188,8 +179,6 @@ func (s LineSet) Of(all []ledger.RefundLine) (lines []ledger.RefundLine) {
 	return lines
 }
 
-// AllLines returns the set of all lines of a request.
-func AllLines(lines []ledger.RefundLine) LineSet { return 1<<len(lines) - 1 }
 
 // Share returns a benefit's share, or nil.
 func (r *Refund) Share(benefit string) *Share {

@@ -27,12 +27,15 @@ func (h *History) IsReservations(rows Benefits) bool {
 	}
 
 	// A fenced hold may belong to the first revision of an order, which is not accepted yet.
-	wasHeld := func(res *ledger.Reservation) bool {
-		a := Latest(res)
-		return a != nil && a.State.HasLeg() && res.Fence == 0
-	}
+	isReservation := func(res *ledger.Reservation) bool { return WasHeld(res) && res.Fence == 0 }
 	hasRevision := h.Started() || h != nil && h.Accepted > 0
-	return hasRevision || slices.ContainsFunc(rows, wasHeld)
+	return hasRevision || slices.ContainsFunc(rows, isReservation)
+}
+
+// WasHeld reports whether a row has had a hold, other than one of a rejected revision.
+func WasHeld(res *ledger.Reservation) bool {
+	a := Latest(res)
+	return a != nil && a.State.HasLeg()
 }
 
 // IsForeign reports whether a row is a reservation that no command on the whole ID has used. An order takes no part of it.
@@ -58,4 +61,28 @@ func (h *History) Reserved(rows Benefits) (reserved Benefits) {
 		}
 	}
 	return reserved
+}
+
+// ForgetWithoutLines drops the revisions of an order that were stored without lines, so that no payment buys one.
+func (h *History) ForgetWithoutLines() {
+	lacksLines := func(r Revision) bool { return !r.hasLines() }
+	if h.IsOrder() {
+		h.Revisions = slices.DeleteFunc(h.Revisions, lacksLines)
+	}
+}
+
+// HasUnpaidRevision reports whether the current revision is still on offer.
+func (h *History) HasUnpaidRevision() bool {
+	r := h.Current()
+	return r != nil && r.End != Released && h.Payments.Unpaid(r.Number)
+}
+
+// HasBought reports whether a commit, which may name no payment or no revision, repeats a purchase that the history records.
+func (h *History) HasBought(payment string, named uint64) bool {
+	if payment == "" {
+		return named != 0 && h.IsBought(named)
+	}
+
+	p := h.Payment(payment)
+	return p != nil && p.Bought && (named <= p.Revision || h.IsBought(named))
 }

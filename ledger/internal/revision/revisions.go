@@ -12,8 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/account"
 )
 
-// Revisions lists the revisions that an order keeps, sorted by number. Revision 0 is what the order had before its first
-// HoldOrder. The list knows nothing of payments.
+// Revisions lists the revisions that an order keeps, sorted by number. The list knows nothing of payments.
 type Revisions []Revision
 
 // Find returns a revision, or nil if it is not kept.
@@ -27,10 +26,8 @@ type Revision struct {
 	End    End
 	// Costs is sorted by benefit. It includes the paid benefits that the request omitted.
 	Costs []Cost
-	// Price is nil if the revision states no total.
-	Price *account.Price
-
-	// Basket is nil if the revision has no priced lines.
+	// Price and Basket are the total and the lines. A revision from before store format 11 may lack the lines, or both.
+	Price  *account.Price
 	Basket *Basket
 	// Expires is when the offer of an edit ends, even if it holds nothing. It is zero for the revisions of an unpaid order.
 	Expires time.Time
@@ -59,17 +56,9 @@ type Cost struct {
 	// Amount is what the benefit is to have committed in the end. Refunded is the part of it that had been refunded when
 	// the revision was made.
 	Amount, Refunded int64
-	// Quote takes effect when the cost is spent. It may be nil.
+	// Quote takes effect when the cost is spent, and omits what Refunded counts. It may be nil.
 	Quote *ledger.Quote
-	// Gross is set if Quote includes the refunded lines. Otherwise it omits what Refunded counts.
-	Gross bool
 	State CostState
-
-	// Returned lists the order lines that Refunded counts, until the cost is spent.
-	Returned []ledger.QuoteLine
-	// Before lists the order lines that the benefit had paid for when this revision was bought. Units that had come back
-	// by then are included, at the price of the others.
-	Before []ledger.QuoteLine
 }
 
 // CostState says whether a cost was bought.
@@ -159,9 +148,6 @@ func (cost *Cost) StillRefunded(a *ledger.Attempt) int64 {
 	return min(cost.Refunded, a.Leg.Reversed)
 }
 
-func (r *Revision) dropOpenCosts() {
-	r.Costs = slices.DeleteFunc(r.Costs, func(cost Cost) bool { return cost.State == Open })
-}
 
 func (r *Revision) sortCosts() {
 	slices.SortFunc(r.Costs, func(x, y Cost) int { return cmp.Compare(x.Benefit, y.Benefit) })
@@ -172,13 +158,6 @@ func Stale(number uint64, limit, message string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.StaleRevision, Field: "revision", Value: fmt.Sprint(number), Limit: limit, Message: message}
 }
 
-// adds reports whether r states more of any benefit than an earlier revision, which may be nil.
-func (r *Revision) adds(earlier *Revision) bool {
-	return slices.ContainsFunc(r.Costs, func(cost Cost) bool {
-		old := earlier.Cost(cost.Benefit)
-		return old == nil || cost.Amount > old.Amount
-	})
-}
 
 // beyond returns how much more a paid cost states than the revision of another of its payments.
 func (rs Revisions) beyond(other *Payment, paid *Cost) int64 {

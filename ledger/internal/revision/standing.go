@@ -12,7 +12,9 @@ import (
 // nothing. It is valid until the history or a benefit changes, and is then computed again.
 type Standing struct {
 	Funding
-	Benefits Benefits
+	// Benefits omits the foreign rows of an order. Foreign lists those of them that have money held or spent.
+	Benefits, Foreign Benefits
+
 	// Money lists the successful payments, with all that has gone back of them.
 	Money account.Money
 	// Account is that of [Funding.Accounted]. It is zero unless that revision states a total.
@@ -24,19 +26,23 @@ type Standing struct {
 	Gap, OpenGap account.Gap
 }
 
-// Standing computes the order's standing. h may be nil.
-func (h *History) Standing(benefits Benefits) Standing {
-	s := Standing{Funding: h.Funding(), Benefits: benefits, Gap: account.Gap{Verdict: ledger.VerdictUnpaid}}
+// Standing computes the standing of an ID with the given rows. h may be nil.
+func (h *History) Standing(rows Benefits) Standing {
+	s := Standing{Funding: h.Funding(), Benefits: rows, Gap: account.Gap{Verdict: ledger.VerdictUnpaid}}
+	if slices.ContainsFunc(rows, IsForeign) && h.IsOrder() {
+		s.Benefits, s.Foreign = rows.WithoutForeign(), h.Reserved(rows)
+	}
+
 	s.Money = s.listMoney()
 	if s.HasAccount() {
 		s.Account = s.accountOf(s.Accounted())
 	}
-	if s.Paid == nil {
+	if !s.HasTotal() {
 		return s
 	}
 
 	s.Owed = s.Account.Owed
-	s.Gap = s.Paid.rules().compare(s)
+	s.Gap = s.withDoubts(s.Account.Gap)
 	if s.hasOneCase() && s.Gap.NeedsPerson() && !s.isAccepted() {
 		s.OpenGap = s.Gap
 	}
@@ -44,7 +50,11 @@ func (h *History) Standing(benefits Benefits) Standing {
 }
 
 // recomputed returns the standing after a change.
-func (s Standing) recomputed() Standing { return s.history.Standing(s.Benefits) }
+func (s Standing) recomputed() Standing {
+	next := s.history.Standing(s.Benefits)
+	next.Foreign = s.Foreign
+	return next
+}
 
 // accountOf returns the order's account for a revision with a total.
 func (s Standing) accountOf(r *Revision) account.Account {

@@ -33,10 +33,7 @@ func (s Standing) paidAlready(number uint64) (purchase uint64, ok bool) {
 
 // counts reports whether a payment still pays for its purchase. One whose refund has returned the benefits does
 // count, so that the other payment keeps its case: its customer has not been charged for those benefits.
-func (f Funding) counts(p *Payment) bool {
-	refundedAsSpare := func(r *Refund) bool { return r.Spare && !r.Undone && r.givesBack(p) }
-	return !p.Refunded && !f.isReversed(p) && !f.history.Refunds.has(refundedAsSpare)
-}
+func (f Funding) counts(p *Payment) bool { return !p.Refunded && !f.isReversed(p) }
 
 // duplicates returns the payments that count for a purchase beside p, other than the parts that share its price.
 func (f Funding) duplicates(p *Payment, purchase uint64) []*Payment {

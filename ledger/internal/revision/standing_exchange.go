@@ -24,9 +24,7 @@ func (s Standing) IsOnOffer(r *Revision, now time.Time) bool {
 		return !s.holdsEnded(r, now)
 	}
 
-	// An edit from before format 7 has no recorded end, so it stays on offer until it is released.
-	neverEnds := r.Expires.IsZero() && !r.hasLines()
-	return neverEnds || now.Before(r.Expires)
+	return now.Before(r.Expires)
 }
 
 // EditsWithout returns the unpaid edits that a return contradicts: those with fewer units of one of its lines or, for the
@@ -35,7 +33,7 @@ func (l Lines) EditsWithout(request *ledger.RefundRequest) []*Revision {
 	paid := l.listed()
 
 	return slices.DeleteFunc(l.standing.Offers(), func(r *Revision) bool {
-		if request.Everything || !r.hasLines() {
+		if request.Everything {
 			return false
 		}
 

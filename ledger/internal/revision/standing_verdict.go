@@ -8,7 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/account"
 )
 
-// Bill returns the order's total, what is due, and the verdict. The history must be started. During an unpaid edit, the
+// Bill returns the order's total, what is due, and the verdict. The history must be started, and only an order has
+// a verdict. During an unpaid edit, the
 // total and what is due are those of the edit, while the verdict and what is owed are those of the paid revision.
 func (s Standing) Bill(now time.Time) ledger.Bill {
 	current, paid := s.history.Current(), s.Paid
@@ -26,6 +27,10 @@ func (s Standing) Bill(now time.Time) ledger.Bill {
 		if due, known := a.Due(s.notToCharge(bill.Currency)); known {
 			bill.Due = &due
 		}
+	}
+
+	if !s.history.IsOrder() {
+		return bill
 	}
 
 	bill.Verdict = s.verdict()
@@ -60,7 +65,7 @@ func (s Standing) verdict() ledger.Verdict {
 	}
 
 	settled := verdict == ledger.VerdictShip || verdict == ledger.VerdictUnpaid
-	if settled && s.hasUndecided() || s.history.Refunds.has(s.history.isBlocked) {
+	if settled && s.hasUndecided() || s.history.Refunds.has(s.history.isBlocked) || len(s.Foreign) > 0 {
 		return ledger.VerdictReview
 	}
 	return verdict
@@ -74,14 +79,14 @@ func (s Standing) hasUndecided() bool {
 		outside := !s.history.arrived(p) || p.Settled && !paid
 		return p.Outcome == Succeeded && outside && s.Problems().withoutEquation(p) != nil
 	}
-	stuck := func(r *Refund) bool { return r.Undone && !s.hasOneCase() && s.Problems().unmoved(r) != nil }
-	return s.history.Payments.find(uncounted) != nil || s.history.Refunds.has(stuck)
+	
+	return s.history.Payments.find(uncounted) != nil
 }
 
 // withDoubts counts what the amount of a gap cannot show. An order that would ship then needs a review.
 func (s Standing) withDoubts(gap account.Gap) account.Gap {
 	for _, problem := range s.Problems().all() {
-		if s.Paid.rules().verdictOf(problem) == 0 {
+		if problem.verdictIn(s.Paid) == 0 {
 			gap.Doubts++
 		}
 	}

@@ -78,7 +78,7 @@ func (s *Keys) DecodeHistory(rows []kv.KeyValue) (*revision.History, error) {
 	return h, nil
 }
 
-// revisionGross is the tag of a revision's row that has each line's Gross (format 5).
+// revisionGross is the tag of a revision's row that has a flag for each cost's quote (formats 5 to 10). Nothing uses them.
 const revisionGross tag = 1
 
 // revisionFromCart marks a revision that HoldCart has made (format 8).
@@ -101,11 +101,6 @@ func EncodeRevision(r *revision.Revision) []byte {
 			e.quote(cost.Quote)
 		}
 	}
-	e.tagged(revisionGross, slices.ContainsFunc(r.Costs, func(cost revision.Cost) bool { return cost.Gross }), func() {
-		for i := range r.Costs {
-			e.flag(r.Costs[i].Gross)
-		}
-	})
 	e.revisionTotal(r)
 	e.revisionLines(r)
 	e.mark(revisionFromCart, r.FromCart)
@@ -128,8 +123,8 @@ func DecodeRevision(number uint64, v []byte) (revision.Revision, error) {
 		r.Costs = append(r.Costs, cost)
 	}
 	d.tagged(revisionGross, func() {
-		for i := range r.Costs {
-			r.Costs[i].Gross = d.flag()
+		for range r.Costs {
+			d.flag()
 		}
 	})
 	d.revisionTotal(&r)

@@ -26,14 +26,6 @@ func (e *enc) revisionTotal(r *revision.Revision) {
 		e.svarint(r.Price.Due)
 		e.flag(r.Price.Unclear)
 	})
-
-	hasOrderLines := func(cost revision.Cost) bool { return len(cost.Returned)+len(cost.Before) > 0 }
-	e.tagged(revisionOrderLines, slices.ContainsFunc(r.Costs, hasOrderLines), func() {
-		for i := range r.Costs {
-			e.quoteLines(r.Costs[i].Returned)
-			e.quoteLines(r.Costs[i].Before)
-		}
-	})
 }
 
 func (d *dec) revisionTotal(r *revision.Revision) {
@@ -41,10 +33,10 @@ func (d *dec) revisionTotal(r *revision.Revision) {
 		r.Price = &account.Price{Total: d.svarint(), Currency: d.str(), Refunded: d.svarint(), Due: d.svarint(), Unclear: d.flag()}
 	})
 
+	// Before format 11, each cost could have two lists of quoted lines. Nothing uses them.
 	d.tagged(revisionOrderLines, func() {
-		for i := range r.Costs {
-			r.Costs[i].Returned = d.quoteLines()
-			r.Costs[i].Before = d.quoteLines()
+		for range 2 * len(r.Costs) {
+			d.quoteLines()
 		}
 	})
 }
@@ -152,18 +144,6 @@ func (e *enc) refundTotal(r *revision.Refund) {
 			e.svarint(p.Reversed)
 		}
 	})
-
-	e.tagged(refundRequotes, len(r.Requotes) > 0, func() {
-		e.uvarint(uint64(len(r.Requotes)))
-		for i := range r.Requotes {
-			q := &r.Requotes[i]
-			e.str(q.Benefit)
-			e.uvarint(uint64(q.Attempt))
-			e.quoteLines(q.From)
-			e.quote(&q.To)
-			e.flag(q.OfUndo)
-		}
-	})
 }
 
 func (d *dec) refundTotal(r *revision.Refund) {
@@ -192,10 +172,10 @@ func (d *dec) refundTotal(r *revision.Refund) {
 		}
 	})
 
+	// Before format 11, a refund could change quotes. Nothing uses their benefit, attempt, old and new lines, and direction.
 	d.tagged(refundRequotes, func() {
 		for range d.bounded(2 * order.MaxBenefits) {
-			q := revision.Requote{Benefit: d.str(), Attempt: d.u32(), From: d.quoteLines(), To: *d.quote(), OfUndo: d.flag()}
-			r.Requotes = append(r.Requotes, q)
+			_, _, _, _, _ = d.str(), d.u32(), d.quoteLines(), d.quote(), d.flag()
 		}
 	})
 }

@@ -159,24 +159,6 @@ func (o *Order) Wait() error {
 	return err
 }
 
-// Adopt is like Wait, and also starts the history of an order that has revisions from store format 3. That is left for
-// later while a change is pending.
-func (o *Order) Adopt() error {
-	if err := o.Wait(); err != nil {
-		return err
-	}
-	if !o.Unrecorded() || o.row.Pending != nil || o.Overfull {
-		return nil
-	}
-
-	benefits, err := o.Benefits()
-	if err != nil {
-		return err
-	}
-
-	revision.Settle(o.History, benefits).Adopt(o.row.Released)
-	return nil
-}
 
 // Benefits decodes the order's reservations.
 func (o *Order) Benefits() (revision.Benefits, error) {
@@ -204,15 +186,12 @@ func (o *Order) Row() order.Row {
 	return *o.row
 }
 
-// Unrecorded reports whether the order has revisions from store format 3 that its history lacks.
-func (o *Order) Unrecorded() bool { return o.History.Accepted > 0 && !o.History.Started() }
 
 // Unsettled reports whether the order has a pending change, or work that a payment has left.
 func (o *Order) Unsettled() bool { return o.row != nil && !o.row.Due.IsZero() }
 
 // Record records a message about a payment. If that leaves work for the order, it makes the order due, so that the scanner
-// does the work if nobody else has. An overfull order records nothing, which leaves the payment to the rules for single
-// benefits.
+// does the work if nobody else has. An overfull order records nothing, so the payment becomes a case.
 func (o *Order) Record(tx kv.Tx, now time.Time, m revision.Message) {
 	if o.Overfull {
 		return

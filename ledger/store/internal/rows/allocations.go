@@ -69,13 +69,10 @@ func (s *Rows) prefetchForRetakes(o *Order) {
 	}
 }
 
-// prefetchForEdit issues the reads of the allocations that c, or the order's pending change, needs for new quotes.
+// prefetchForEdit issues the reads of the allocations that the commit of an unpaid edit may change.
 func (s *Rows) prefetchForEdit(o *Order, c *ledger.Command) {
 	for _, res := range o.Benefits {
-		a := revision.Active(res)
-		forPending := o.Pending != nil && revision.ShapesNextQuote(a, o.Pending.Command.Order)
-		forPurchase := a != nil && revision.IsPaid(a) && o.History.HasUnpaidEdit()
-		if forPending || forPurchase || revision.ShapesNextQuote(a, c.Order) {
+		if a := revision.Active(res); a != nil && revision.IsPaid(a) && o.History.HasUnpaidEdit() {
 			s.prefetchAllocationsOf(res, c)
 		}
 	}

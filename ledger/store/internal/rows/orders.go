@@ -109,15 +109,12 @@ func (s *Rows) prefetchCreditedOrders(cmds []*ledger.Command) {
 	}
 }
 
-// prefetchCartsOfBenefits issues the reads of the orders of which a caller commits or corrects one benefit, if a cart has
-// held that. A correction enters the order's log. The reservations must be loaded.
+// prefetchCartsOfBenefits issues the read of the whole ID for each command on a benefit that may belong to an order. The
+// reservations must be loaded.
 func (s *Rows) prefetchCartsOfBenefits(cmds []*ledger.Command) {
 	for _, c := range cmds {
-		commits := c.Op == ledger.OpCommit && c.Omitted.Kind != ledger.OmitsNothing
-		corrects := c.Op == ledger.OpReverse || c.Op == ledger.OpReinstate || c.Op == ledger.OpReclaim
-		isLogged := corrects && c.Step == nil
-
-		if (commits || isLogged) && s.rows[c.Key].Value.InCart {
+		row := s.rows[c.Key]
+		if row != nil && row.Value.InCart && order.IsOnlyForReservations(c) {
 			s.prefetchWholeOrder(ledger.OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order})
 		}
 	}

@@ -25,7 +25,10 @@ type Rows struct {
 	sorted []*Row
 	free   []newRow // allocated but unused; see add
 
-	receipts    cell.Map[receiptID, Receipt]
+	// siblings holds the reads of prefetchSiblings, by the key of their Reserve. It is allocated on first use.
+	siblings map[ledger.OrderKey]kv.Rows
+
+	receipts cell.Map[receiptID, Receipt]
 	allocations cell.Map[allocationID, cell.Cell[*ledger.Allocation]]
 	splits      cell.Map[allocationID, cell.Cell[*ledger.Split]]
 
@@ -77,6 +80,7 @@ func (s *Rows) Prefetch(cmds []*ledger.Command) {
 			}
 		case !c.Op.OnOrder():
 			s.add(c.Key, len(cmds)-i)
+			s.prefetchSiblings(c)
 		}
 	}
 	s.sort()
@@ -157,7 +161,6 @@ func (s *Rows) Apply(c *ledger.Command, d *ledger.Decision, row *Row) {
 	}
 	if d.Attempt != nil {
 		row.Dirty, res.InCart = true, res.InCart || c.Step != nil
-		res.Amended = res.Amended || d.Amends
 		s.putAttempt(row, d)
 	}
 	if d.Allocation != nil {

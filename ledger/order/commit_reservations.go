@@ -8,28 +8,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-// This file holds the CommitOrder that the order's history does not record, because the order has no revision. Store
-// format 3 kept no histories, so these phases also complete a commit that it has left pending, and answer its retries.
+// This file holds the CommitOrder on reservations. It spends what each of them holds, and compares no payment.
 
-// isUnrecordedCommit reports whether the order has no revision that a history could start from, or the command is the
-// retry of an unrecorded commit.
-func isUnrecordedCommit(c call) bool { return !c.History.Started() || repeatsCommit(&c.Row, c.command) }
-
-// beginUnrecordedCommit runs the checks of a CommitOrder that do not depend on a budget.
-func beginUnrecordedCommit(c call) (*Change, error) {
-	if repeatsCommit(&c.Row, c.command) {
+// beginCommitOfReservations runs the checks of such a CommitOrder that do not depend on a budget.
+func beginCommitOfReservations(c call) (*Change, error) {
+	named := c.command.Order.Revision
+	if repeatsCommit(&c.Row, c.command) || c.History.HasBought(c.command.ID, named) {
 		return nil, nil
 	}
-	if number := c.command.Order.Revision; number != 0 && number != c.Accepted {
-		return nil, revision.Stale(number, fmt.Sprint(c.Accepted), "is not the revision that the order holds")
+	if named != 0 && named != c.Accepted {
+		return nil, revision.Stale(named, fmt.Sprint(c.Accepted), "is not the revision that the order holds")
 	}
 
 	p := c.Scratch.newChange(Change{Command: *c.command, Revision: c.Accepted, Phase: CommitLate})
 	var refusals refusalList
-	anyDue := false
+	anyDue := c.History.HasUnpaidRevision()
 	for _, res := range c.Benefits {
-		refusals.add(res.Key.Benefit, checkUnrecordedCommit(p, res))
-		_, due := unrecordedCommitID(p, revision.InCart(res))
+		refusals.add(res.Key.Benefit, checkReservation(p, res))
+		_, due := reservationCommitID(p, revision.InCart(res))
 		anyDue = anyDue || due
 	}
 
@@ -45,7 +41,7 @@ func beginUnrecordedCommit(c call) (*Change, error) {
 
 // commitNothing answers a CommitOrder that finds nothing to spend.
 func commitNothing(c call) error {
-	paid := slices.ContainsFunc(c.Benefits, func(res *ledger.Reservation) bool {
+	paid := slices.ContainsFunc(c.benefits(), func(res *ledger.Reservation) bool {
 		return slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool { return a.Paid() })
 	})
 
@@ -54,7 +50,7 @@ func commitNothing(c call) error {
 		return &ledger.Rejection{
 			Code: ledger.IllegalState, State: ledger.StateReleased.String(), Field: "order_id", Value: ledger.Excerpt(c.ID),
 			Message: "was released",
-			Instead: "hold it again (coffer order hold), or reclaim its benefits if it was paid (coffer order reclaim)",
+			Instead: "hold it again, or reclaim its reservations if it was paid (coffer order reclaim)",
 		}
 	case !paid && c.Accepted == 0: // an accepted cart may be empty
 		return &ledger.Rejection{
@@ -92,14 +88,14 @@ func recordCommit(row *Row, c *ledger.Command) {
 // cannot be told from a new commit.
 func identifiesCommit(c *ledger.Command) bool { return c.ID != "" || c.Order.Revision != 0 }
 
-// checkUnrecordedCommit returns a rejection if a benefit cannot be committed.
-func checkUnrecordedCommit(p *Change, res *ledger.Reservation) *ledger.Rejection {
+// checkReservation returns a rejection if a benefit cannot be committed.
+func checkReservation(p *Change, res *ledger.Reservation) *ledger.Rejection {
 	a := revision.InCart(res)
 	if a != nil && a.State == ledger.StateReleased {
 		return &ledger.Rejection{
 			Code: ledger.IllegalState, State: a.State.String(),
 			Message: "its hold was released by a failed payment or a cancellation",
-			Instead: "hold the order again (coffer order hold), or reclaim the benefit if it was paid (coffer order reclaim)",
+			Instead: "reserve it again, or reclaim it if it was paid (coffer order reclaim)",
 		}
 	}
 
@@ -110,15 +106,37 @@ func checkUnrecordedCommit(p *Change, res *ledger.Reservation) *ledger.Rejection
 	if a == nil {
 		return checkQuoteOutsideCart(res)
 	}
-	if _, due := unrecordedCommitID(p, a); !due {
+	if _, due := reservationCommitID(p, a); !due {
 		return nil
 	}
 	return checkQuoteSum(b.Quote, revision.Taken(a)+a.Leg.Lapsed)
 }
 
-// unrecordedCommitID returns the command ID under which p commits attempt a, which may be nil, and whether there is
+func checkQuoteOutsideCart(res *ledger.Reservation) *ledger.Rejection {
+	if a := revision.Latest(res); a != nil && a.Paid() {
+		return nil
+	}
+	return &ledger.Rejection{
+		Code: ledger.ReservationNotFound, Message: "it has a quote but is not in the cart",
+		Instead: "send quotes only for benefits that the order holds",
+	}
+}
+
+func checkQuoteSum(q *ledger.Quote, want int64) *ledger.Rejection {
+	var got int64
+	for _, l := range q.Lines {
+		got += l.Amount
+	}
+
+	if got == want {
+		return nil
+	}
+	return ledger.Invalid("quote.lines", fmt.Sprint(got), fmt.Sprint(want), "is the sum of the lines, which must equal the benefit's amount")
+}
+
+// reservationCommitID returns the command ID under which p commits attempt a, which may be nil, and whether there is
 // anything to commit.
-func unrecordedCommitID(p *Change, a *ledger.Attempt) (id string, due bool) {
+func reservationCommitID(p *Change, a *ledger.Attempt) (id string, due bool) {
 	unspent := a != nil && (isHeld(a) || a.State == ledger.StateExpired || a.Leg.Lapsed > 0)
 	if !unspent {
 		return "", false
@@ -135,13 +153,13 @@ func unrecordedCommitID(p *Change, a *ledger.Attempt) (id string, due bool) {
 	return revision.AnonymousID(p.Revision), paysIncrease
 }
 
-// unrecordedCommitSteps returns the steps of CommitLate or Commit. Expired holds go first, because only their commits can
+// reservationCommitSteps returns the steps of CommitLate or Commit. Expired holds go first, because only their commits can
 // be rejected.
-func unrecordedCommitSteps(o *Order) (steps []ledger.Command) {
+func reservationCommitSteps(o *Order) (steps []ledger.Command) {
 	p := o.Pending
-	for _, res := range o.Benefits {
+	for _, res := range o.benefits() {
 		a := revision.InCart(res)
-		id, due := unrecordedCommitID(p, a)
+		id, due := reservationCommitID(p, a)
 		inPhase := isHeld(a) == (p.Phase == Commit)
 		if !due || !inPhase {
 			continue
@@ -157,9 +175,20 @@ func unrecordedCommitSteps(o *Order) (steps []ledger.Command) {
 	return steps
 }
 
-func endUnrecordedCommit(o *Order, refusals []ledger.Refusal) outcome {
-	if len(refusals) == 0 {
-		recordCommit(&o.Row, &o.Pending.Command)
+func endCommitOfReservations(o *Order, refusals []ledger.Refusal) outcome {
+	if len(refusals) > 0 {
+		return endWithRefusals(o, refusals)
 	}
-	return endWithRefusals(o, refusals)
+
+	c := &o.Pending.Command
+	recordCommit(&o.Row, c)
+
+	// A cart of 150 was stored without lines. Unless its payment of 120 is recorded, its row of the sales would lack them.
+	if h := o.History; h.HasUnpaidRevision() {
+		number := h.Current().Number
+		o.settlement().RecordSpent(c.ID, number, "")
+		h.StateAmount(c.ID, amountOf(c, number))
+	}
+	announcePaid(o, c, o.Accepted)
+	return passed
 }
