@@ -25,7 +25,6 @@ func Decide(v *View, c *Command) Decision {
 		}
 	}
 
-	
 	return d
 }
 

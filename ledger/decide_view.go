@@ -113,7 +113,7 @@ type Decision struct {
 	Split      *Split
 	// Lots, if not nil, is the effect on wallets. Its entries include Entry.
 	Lots *WalletChanges
-	
+
 	// Continues is set if the command has more to do. The store applies the decision, and calls Decide again.
 	Continues bool
 }

@@ -3,7 +3,6 @@ package ledger
 import (
 	"fmt"
 	"slices"
-	"time"
 )
 
 // An edit is a revision of the cart that increases a benefit after the benefit was paid. The increase is held until a
@@ -36,18 +35,6 @@ func (a *Attempt) settledBefore(rc *Receipt) bool {
 		}
 	}
 	return false
-}
-
-// EditReleased returns when the attempt's last edit was released, and false if it was not.
-func (a *Attempt) EditReleased() (time.Time, bool) {
-	if edit := a.Edit(); edit != nil {
-		for i := range a.Receipts {
-			if r := &a.Receipts[i]; r.Op == OpRelease && r.Outcome.Seq > edit.Outcome.Seq {
-				return r.Outcome.At, true
-			}
-		}
-	}
-	return time.Time{}, false
 }
 
 // CheckEditQuote rejects the quote q for an edit of the given attempt if the quote is too large for the row, where it

@@ -72,4 +72,3 @@ func (c cart) leastBenefits() (fixed, paidUpTo int64) {
 	}
 	return fixed, paidUpTo
 }
-

@@ -67,7 +67,6 @@ func quoteToApply(cost *revision.Cost, a *ledger.Attempt) *ledger.Quote {
 	return q
 }
 
-
 // awaitsQuote reports whether a cost that has nothing to commit still needs the quote q.
 func awaitsQuote(p *Change, cost *revision.Cost, a *ledger.Attempt, q *ledger.Quote) bool {
 	paidInFull := revision.IsPaid(a) && a.State.HoldsMoney() && a.Leg.Committed == cost.Amount

@@ -39,4 +39,3 @@ func (o *Order) Mark(res *ledger.Reservation) bool {
 	res.Fence, res.InCart = fence, res.InCart || fence != 0
 	return changed
 }
-

@@ -20,7 +20,7 @@ type Transaction interface {
 	AttributesRead(attempts []*ledger.Attempt) ([][]string, error)
 	// Allocation returns the allocation of an attempt that has a quote.
 	Allocation(key ledger.OrderKey, attempt uint32) (*ledger.Allocation, error)
-	
+
 	// AreUnusable reports, for each attempt, whether its customer could not spend what returns to it.
 	AreUnusable(attempts []*ledger.Attempt) ([]bool, error)
 	// AreWallets reports, for each of the budgets, whether it is a wallet.
@@ -53,7 +53,6 @@ type Order struct {
 	// Resent is set once a resent command has run on the order in this transaction.
 	Resent bool
 
-	
 	// fitted caches the results of [cart.fitToLines] during one command.
 	fitted map[string]int64
 	// found is the order as the HoldOrder of the current Run has found it. It is zero if another Run began the change.
@@ -62,7 +61,6 @@ type Order struct {
 	onTrial bool
 	// overfull is set once Benefits lacks reservations; see MaxReservations.
 	overfull bool
-	
 }
 
 // Scratch holds memory that Run reuses, because a command takes most of a kilobyte. The zero value is ready to use.
@@ -114,10 +112,14 @@ func (o *Order) progress(r *revision.Refund) revision.Progress {
 }
 
 // benefit returns the reservation of a benefit of the command or of the pending change.
-func (o *Order) benefit(key string) *ledger.Reservation { return revision.Benefits(o.Benefits).Get(key) }
+func (o *Order) benefit(key string) *ledger.Reservation {
+	return revision.Benefits(o.Benefits).Get(key)
+}
 
 // attempt returns the attempt that spends a cost, or nil if its benefit is archived.
-func (o *Order) attempt(cost *revision.Cost) *ledger.Attempt { return revision.Benefits(o.Benefits).Attempt(cost) }
+func (o *Order) attempt(cost *revision.Cost) *ledger.Attempt {
+	return revision.Benefits(o.Benefits).Attempt(cost)
+}
 
 // exists reports whether the order has had a revision, or a command on a single benefit.
 func (o *Order) exists() bool {

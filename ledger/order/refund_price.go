@@ -43,13 +43,11 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 	r.Revision, _ = f.History.Payments.LastPurchase()
 	r.Code, r.Reason = "", ""
 
-	
 	for _, edit := range d.abandoned {
 		edit.End = revision.Void
 	}
 	return nil
 }
-
 
 // recordCircumstances records in the refund what could not be told from the order afterwards.
 func (d *division) recordCircumstances() error {
@@ -86,7 +84,6 @@ func (d *division) recordCircumstances() error {
 	}
 	return nil
 }
-
 
 // checkPaymentArrived rejects a refund that has overtaken its payment. It would return what another payment bought.
 func (f refunder) checkPaymentArrived(request *ledger.RefundRequest) *ledger.Rejection {
@@ -157,4 +154,3 @@ func (f refunder) wallets() (wallets []string, _ error) {
 	}
 	return wallets, err
 }
-

@@ -31,7 +31,6 @@ func (d *division) planReturn() error {
 	}
 
 	lines := d.before.Lines()
-	
 
 	// A refund of everything, such as a repair, has overtaken the return. The return applies if that refund is undone.
 	if len(request.Lines) > 0 && d.before.Account.RefundedAsWhole {
@@ -88,7 +87,6 @@ func (d *division) amountsToApprove() []ledger.BenefitAmount {
 func (d *division) isOnOffer(edit *revision.Revision) bool {
 	return d.before.IsOnOffer(edit, d.Now)
 }
-
 
 // returnView describes a return, or returns nil for any other refund.
 func returnView(r *revision.Refund) *ledger.OrderReturn {

@@ -38,7 +38,6 @@ func startRefundWork(c call) error {
 
 // startUndo starts the steps of an undo, with its stand-ins.
 func (f refunder) startUndo(r *revision.Refund) error {
-	
 	standIns, err := f.planStandIns(r)
 	if err != nil {
 		return err
@@ -150,6 +149,5 @@ func endRefund(o *Order, refusals []ledger.Refusal) outcome {
 
 	announceRefund(o, r, o.progress(r).MarkMoved())
 
-	
 	return passed
 }

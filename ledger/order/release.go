@@ -45,7 +45,6 @@ func hasOffer(o *Order) bool {
 	return slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool { return releasable(revision.InCart(res)) })
 }
 
-
 // releasable reports whether a release would have any effect on a, which is an attempt in the cart or nil.
 func releasable(a *ledger.Attempt) bool {
 	return a != nil && (isHeld(a) || a.Lapsed() || editExpired(a))

@@ -62,8 +62,6 @@ func workCommand(o *Order, op ledger.Op, id string) ledger.Command {
 	}
 }
 
-
-
 // trimSteps returns the steps that bring holds down to the change's targets.
 func trimSteps(o *Order) (steps []ledger.Command) {
 	p := o.Pending

@@ -39,8 +39,6 @@ func (f refunder) planStandIns(r *revision.Refund) (standIns []ledger.CartBenefi
 			return nil, err
 		}
 
-		
-
 		code := f.benefit(s.Benefit).Attempt(s.Attempt).CodeID()
 		standIns = append(standIns, ledger.CartBenefit{
 			Key: s.StandIn(), Budget: s.Budget, Amount: s.Amount, Currency: s.Currency, Quote: quote,

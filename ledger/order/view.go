@@ -49,8 +49,6 @@ func archivedVerdict(o *Order) ledger.Verdict {
 }
 
 func viewOfBenefits(o *Order, r *revision.Revision) *ledger.Order {
-	
-
 	view := &ledger.Order{Revision: r.Number}
 	for _, res := range o.benefits() {
 		a := revision.Latest(res)

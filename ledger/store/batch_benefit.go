@@ -51,7 +51,6 @@ func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
 	return err
 }
 
-
 // decide decides and applies a command on one benefit, as if its row had the given fence. The command is a caller's, or a
 // step of a command on a whole order.
 func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Applied) error {

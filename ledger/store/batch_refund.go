@@ -18,7 +18,6 @@ func (t orderTransaction) Allocation(key ledger.OrderKey, attempt uint32) (*ledg
 	return v.Allocation, err
 }
 
-
 // prefetchRefundedCards issues the reads that AreUnusable needs.
 func (b *batch) prefetchRefundedCards(cmds []*ledger.Command) {
 	for _, c := range cmds {

@@ -79,12 +79,6 @@ func (m Money) DebitOf(id string) *Debit {
 	return nil
 }
 
-// States reports whether a call or a row states the amount of the item with the given ID.
-func (m Money) States(id string) bool {
-	stated := func(item Item) bool { return item.ID == id && item.Extent == Part }
-	return slices.ContainsFunc(m, func(p Payment) bool { return slices.ContainsFunc(p.Match().completed.Items, stated) })
-}
-
 // likeness is the evidence that an item and a debit are the same money.
 type likeness uint8
 

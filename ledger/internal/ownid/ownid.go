@@ -10,9 +10,9 @@ import (
 )
 
 var (
-	fact     = regexp.MustCompile(`^fact:([^/]+/.|[0-9a-f]{64}$)`)
-	revision = regexp.MustCompile(`^revision [0-9]+( (refund|undo) [0-9]+)?( quote| #[0-9]+)?$`)
-	repair   = regexp.MustCompile(`^case:[A-Z_]+/.`)
+	fact      = regexp.MustCompile(`^fact:([^/]+/.|[0-9a-f]{64}$)`)
+	revision  = regexp.MustCompile(`^revision [0-9]+( (refund|undo) [0-9]+)?( quote| #[0-9]+)?$`)
+	repair    = regexp.MustCompile(`^case:[A-Z_]+/.`)
 	extension = regexp.MustCompile(`^payment:[0-9]+$`)
 )
 

@@ -25,9 +25,6 @@ func (h *History) CheckNamed(named uint64) *ledger.Rejection {
 	return requiredWithTotal(ledger.OmitsRevision)
 }
 
-
-
-
 // countUnstatedAsZero is called before the order gets its first revision, which has a total. A success that came earlier
 // could not be refused for lack of an amount. It would count as whatever is due, so it counts as 0 until a repeat states more.
 func (ps Payments) countUnstatedAsZero() {

@@ -6,7 +6,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-
 // RecordRepaid records what r, which refunds the whole order, gives back. A duplicate needs a refund of its own.
 func RecordRepaid(s Standing, r *Refund) {
 	allNeeded := s.HasTotal() && s.Gap.Excess() == 0

@@ -50,7 +50,7 @@ type ReversalPlan struct {
 	// Amounts is by benefit key. It lists a zero-cost benefit if its use returns.
 	Amounts map[string]int64
 	// Fallback is the revision that applies again, or nil.
-	Fallback  *Revision
+	Fallback *Revision
 }
 
 // PlanReversal decides a reversal whose payment has succeeded. kept lists the benefits that must stay spent. It changes
@@ -135,7 +135,7 @@ func (p reversalPlanner) reverseOwnPurchases() {
 
 	p.Scope, p.Amounts = OnePayment, map[string]int64{}
 	s.Benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
-		for _, part := range s.portions(benefit, a, nil) {
+		for _, part := range s.portions(benefit, a) {
 			if part.left > 0 && slices.Contains(purchases, part.purchase) {
 				p.Amounts[benefit] += part.left
 			}
@@ -145,8 +145,6 @@ func (p reversalPlanner) reverseOwnPurchases() {
 
 // fallBack ends the given revisions in turn, until one has a payment of its own or is covered by the others.
 func (p reversalPlanner) fallBack(revisions []*Revision) {
-	
-
 	for _, r := range revisions {
 		amounts := p.spentBeyond(r)
 
@@ -154,7 +152,7 @@ func (p reversalPlanner) fallBack(revisions []*Revision) {
 		neededPayment := p.reversed.Revision <= r.Number
 		if p.after.isFunded(r.Number) || r.BoughtOnCredit || !neededPayment && p.after.isCoveredWithout(r, amounts) {
 			p.Scope, p.Amounts, p.Fallback = OnePayment, amounts, r
-			
+
 			return
 		}
 		p.Ends = append(p.Ends, r.Number)
@@ -176,7 +174,6 @@ func (p reversalPlanner) spentBeyond(r *Revision) map[string]int64 {
 	})
 	return amounts
 }
-
 
 // RecordReversal makes r the reversal that was planned for it.
 func RecordReversal(f Funding, r *Refund, plan *ReversalPlan) {

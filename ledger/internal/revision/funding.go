@@ -46,12 +46,6 @@ func (f Funding) HasAccount() bool { return f.Accounted().hasTotal() }
 // HasTotal reports whether the paid revision states a total.
 func (f Funding) HasTotal() bool { return f.Paid.hasTotal() }
 
-// RaisesTotal reports whether the current revision costs more than the paid one.
-func (f Funding) RaisesTotal() bool {
-	current, paid := f.history.Current(), f.InForce
-	return current.hasTotal() && paid.hasTotal() && current.Price.Gross() > paid.Price.Gross()
-}
-
 // Offers returns the revisions that a payment could still buy. On a paid order, they are its unpaid edits.
 func (f Funding) Offers() []*Revision {
 	return filter(f.history.Revisions, func(r *Revision) bool { return r.End != Void && f.history.Payments.Unpaid(r.Number) })

@@ -1,7 +1,6 @@
 package revision
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -28,9 +27,8 @@ func (part *portion) refunded() bool {
 	return len(part.payments) > 0 && !slices.ContainsFunc(part.payments, func(p *Payment) bool { return !p.Refunded })
 }
 
-// portions divides what an attempt has spent over the purchases. registered gives the payments of registered refunds, by
-// refund ID, and may be nil.
-func (f Funding) portions(benefit string, a *ledger.Attempt, registered map[string]string) (parts []portion) {
+// portions divides what an attempt has spent over the purchases.
+func (f Funding) portions(benefit string, a *ledger.Attempt) (parts []portion) {
 	var before int64
 	for _, number := range f.history.Payments.purchases() {
 		cost := f.history.Revisions.Find(number).Cost(benefit)
@@ -46,7 +44,7 @@ func (f Funding) portions(benefit string, a *ledger.Attempt, registered map[stri
 	// A refund that names its payment lowers what that payment bought.
 	rest := a.Leg.Reversed
 	for _, rc := range a.StandingRefunds() {
-		p := f.history.Payment(cmp.Or(registered[rc.ID], f.history.Refunds.paymentOf(rc.ID)))
+		p := f.history.Payment(f.history.Refunds.paymentOf(rc.ID))
 		amount := rc.Outcome.Amount
 		for i := range parts {
 			if slices.Contains(parts[i].payments, p) || f.history.Refund(rc.ID).ends(parts[i].purchase) {
@@ -69,19 +67,4 @@ func (f Funding) portions(benefit string, a *ledger.Attempt, registered map[stri
 		rest -= parts[i].deduct(rest)
 	}
 	return parts
-}
-
-// SpentWithoutPayment returns how much of a benefit is still spent for purchases whose registered payments have all gone back.
-// registered gives the payment of each registered refund.
-func (f Funding) SpentWithoutPayment(benefit string, a *ledger.Attempt, registered map[string]string) (amount int64) {
-	if len(f.history.Payments.purchases()) < 2 || !f.history.RemembersPurchases() {
-		return 0
-	}
-
-	for _, part := range f.portions(benefit, a, registered) {
-		if part.refunded() {
-			amount += part.left
-		}
-	}
-	return amount
 }

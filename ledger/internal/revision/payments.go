@@ -174,4 +174,3 @@ func (ps Payments) PurchasesOf(payment string) []uint64 {
 	p := ps.get(payment)
 	return slices.DeleteFunc(ps.purchases(), func(number uint64) bool { return !slices.Contains(ps.ofPurchase(number), p) })
 }
-

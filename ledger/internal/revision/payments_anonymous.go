@@ -50,9 +50,4 @@ func (h *History) claim(p, commit *Payment) {
 // Commits reports whether anything was spent on the word of p, or by a commit without a payment ID for its revision.
 func (ps Payments) Commits(p *Payment) bool { return p.Bought || ps.unclaimedOf(p.Revision) != nil }
 
-// HasEditBehindCommit reports whether a success that names no revision would claim a commit instead of buying an edit.
-func (h *History) HasEditBehindCommit() bool {
-	return h.HasUnpaidEdit() && h.Payments.oldestUnclaimed() != nil
-}
-
 func (p *Payment) awaitsClaim() bool { return p.Provisional && p.unclaimed() }

@@ -74,14 +74,12 @@ func (pr Problems) revived(r *Refund) *Problem {
 	return nil
 }
 
-
 // ReportedByUndo reports whether the fact of an undone refund has the case for the problem of p.
 func (pr Problems) ReportedByUndo(p *Payment) bool {
 	r := pr.history.Refunds.lastUndoOf(p)
-	
+
 	return r != nil && r.Reported && pr.revived(r) != nil
 }
-
 
 // UnusablePart returns how much of a share the customer could not spend when it returned, unless r is undone.
 func (r *Refund) UnusablePart(s *Share, benefits Benefits) int64 {

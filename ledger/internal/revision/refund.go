@@ -65,7 +65,6 @@ type Refund struct {
 	// Unquoted lists the benefits that a refund of lines has left out for lack of a quote. Unusable lists those whose
 	// shares the customer cannot spend.
 	Unquoted, Unusable []string
-	
 
 	// Repair is nil unless the refund is the repair of a case.
 	Repair *Repair
@@ -163,7 +162,6 @@ func ShareOf(res *ledger.Reservation, a *ledger.Attempt, amount int64) Share {
 	}
 }
 
-
 // LineSet has one bit for each line of a request.
 type LineSet uint64
 
@@ -178,7 +176,6 @@ func (s LineSet) Of(all []ledger.RefundLine) (lines []ledger.RefundLine) {
 	}
 	return lines
 }
-
 
 // Share returns a benefit's share, or nil.
 func (r *Refund) Share(benefit string) *Share {

@@ -37,10 +37,3 @@ func (r *Refund) reversesNow() bool { return r.Reversal != nil && r.Priced && !r
 func (r *Refund) ends(number uint64) bool {
 	return r != nil && r.Reversal != nil && slices.Contains(r.Reversal.Ends, number)
 }
-
-// statesMoney reports whether r says what a payment has given back.
-func (r *Refund) statesMoney() bool {
-	statesAmount := r.inEffect() && r.Request.PaymentAmount != nil
-	statesAll := r.Whole() && (r.Request.Payment != "" || r.Repair != nil)
-	return r.reversesNow() || statesAmount || statesAll
-}

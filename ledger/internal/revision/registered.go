@@ -72,27 +72,3 @@ func (rs RegisteredRefunds) get(id string) *RegisteredRefund {
 	hash := ledger.Hash64(0, id)
 	return first(rs, func(r *RegisteredRefund) bool { return r.ID == hash })
 }
-
-// ExplainsRefunds reports whether the order's verdict accounts for the money that has gone back, so that reconciliation
-// need not compare the benefits with the registered payments. It does not if those name the benefits that return, which
-// may be too few.
-func (f Funding) ExplainsRefunds() bool {
-	if !f.hasOneCase() {
-		return false
-	}
-
-	if f.history.HasLines() {
-		return true
-	}
-
-	// A dispute takes no goods back, so the verdict shows what is missing.
-	disputed := slices.ContainsFunc(f.history.Registered, func(r RegisteredRefund) bool { return r.Kind == OfPayment })
-	if len(f.history.Rows) > 0 || disputed && f.HasTotal() {
-		return true
-	}
-
-	namesBenefits := slices.ContainsFunc(f.history.Registered, func(r RegisteredRefund) bool { return r.Kind == OfGoods })
-	toldToOrder := f.history.Refunds.has((*Refund).statesMoney)
-	toldToPayment := f.HasTotal() && len(f.history.Registered) > 0
-	return !namesBenefits && (toldToOrder || toldToPayment)
-}

@@ -148,7 +148,6 @@ func (cost *Cost) StillRefunded(a *ledger.Attempt) int64 {
 	return min(cost.Refunded, a.Leg.Reversed)
 }
 
-
 func (r *Revision) sortCosts() {
 	slices.SortFunc(r.Costs, func(x, y Cost) int { return cmp.Compare(x.Benefit, y.Benefit) })
 }
@@ -157,7 +156,6 @@ func (r *Revision) sortCosts() {
 func Stale(number uint64, limit, message string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.StaleRevision, Field: "revision", Value: fmt.Sprint(number), Limit: limit, Message: message}
 }
-
 
 // beyond returns how much more a paid cost states than the revision of another of its payments.
 func (rs Revisions) beyond(other *Payment, paid *Cost) int64 {

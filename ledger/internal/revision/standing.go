@@ -1,7 +1,6 @@
 package revision
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -102,19 +101,4 @@ func (s Standing) ExcessBefore(id string, amount int64) int64 {
 	without.Registered = slices.DeleteFunc(slices.Clone(s.history.Registered), func(r RegisteredRefund) bool { return r.ID == ledger.Hash64(0, id) })
 	without.Rows = slices.DeleteFunc(slices.Clone(s.history.Rows), func(r account.Row) bool { return r.Amount == -amount })
 	return without.Standing(s.Benefits).Gap.Excess()
-}
-
-// Unspent returns how much of a benefit is not spent although the order is said to be paid, by a source that names no
-// payment. Only the paid revision counts if there is one: an unpaid edit obliges nobody.
-func (s Standing) Unspent(benefit string, attempt uint32) int64 {
-	r := cmp.Or(s.history.lastBought(), s.history.Current())
-	cost := r.Cost(benefit)
-	if cost == nil || r.End == Released {
-		return 0
-	}
-	if a := s.Benefits.Attempt(cost); a == nil || a.Number != attempt {
-		return 0
-	}
-	amount, _ := s.Benefits.Lacks(cost)
-	return amount
 }

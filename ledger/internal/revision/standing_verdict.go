@@ -79,7 +79,7 @@ func (s Standing) hasUndecided() bool {
 		outside := !s.history.arrived(p) || p.Settled && !paid
 		return p.Outcome == Succeeded && outside && s.Problems().withoutEquation(p) != nil
 	}
-	
+
 	return s.history.Payments.find(uncounted) != nil
 }
 

@@ -159,7 +159,6 @@ func (o *Order) Wait() error {
 	return err
 }
 
-
 // Benefits decodes the order's reservations.
 func (o *Order) Benefits() (revision.Benefits, error) {
 	rows, _, err := o.places.Reservations.Wait()
@@ -185,7 +184,6 @@ func (o *Order) Row() order.Row {
 	}
 	return *o.row
 }
-
 
 // Unsettled reports whether the order has a pending change, or work that a payment has left.
 func (o *Order) Unsettled() bool { return o.row != nil && !o.row.Due.IsZero() }

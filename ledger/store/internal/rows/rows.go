@@ -28,7 +28,7 @@ type Rows struct {
 	// siblings holds the reads of prefetchSiblings, by the key of their Reserve. It is allocated on first use.
 	siblings map[ledger.OrderKey]kv.Rows
 
-	receipts cell.Map[receiptID, Receipt]
+	receipts    cell.Map[receiptID, Receipt]
 	allocations cell.Map[allocationID, cell.Cell[*ledger.Allocation]]
 	splits      cell.Map[allocationID, cell.Cell[*ledger.Split]]
 
