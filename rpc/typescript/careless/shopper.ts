@@ -347,10 +347,10 @@ export class Shopper {
     const payer = source === "card" ? { wallet: this.card } : { budget: this.id };
     const benefits = [{ ...payer, benefitKey: source, amountMinor: BigInt(amount) }];
 
-    const hold = reservations.holdOrder({ ...order, benefits, currency: "BRL", ttl: { seconds: 900n } });
+    const hold = reservations.holdOrder({ ...order, benefits, totalMinor: BigInt(amount), currency: "BRL", ttl: { seconds: 900n } });
     const held = await hold.catch((error) => assert.equal(error.reason, "INSUFFICIENT_BUDGET"));
     if (held) {
-      await reservations.commitOrder(order);
+      await reservations.commitOrder({ ...order, amountMinor: 0n });
       this.spentElsewhere[source] += amount;
     }
   }

@@ -27,11 +27,6 @@
  * Stripe may repeat an error for 24 hours. A lost dispute is a reversal that keeps gift cards spent. payOut also calls
  * `review` if a refund was undone in Coffer, but not at Stripe.
  *
- * An order that was paid without priced lines cannot be edited or paid out, and its refunds count as reversals. A
- * refund with the metadata `coffer_lines` or `coffer_uncaptured` goes to `review` until you call RefundOrder with its
- * ID, payment, units and amount. An intent whose metadata `coffer_unsent` is true ships only after you have sent its
- * revision with HoldOrder.
- *
  * To run the tests, use `npm run test:stripe` in rpc/typescript.
  */
 import { isDeepStrictEqual } from "node:util";
@@ -190,8 +185,7 @@ export class StripeCheckout {
       // After a refund that fails at once, the next one would fail too.
       const payouts = payments.flatMap(({ repayments }) => repayments.filter(({ kind }) => kind === "payout"));
       const hasFailed = payouts.some(({ id, state }) => id === lastId && state === "undone");
-      const isPaidOut = owedMinor === 0 && hasPricedLines(known);
-      if (isPaidOut || hasFailed) {
+      if (owedMinor === 0 || hasFailed) {
         return this.settleOrder(orderId);
       }
 
@@ -199,8 +193,8 @@ export class StripeCheckout {
       const captured = payments.filter(({ intent }) => intent.status === "succeeded").map(({ intent }) => intent.id);
       const source = known.payments.find(({ paymentId, standingMinor }) => standingMinor && captured.includes(paymentId));
       const problem = obstacle || uncountedRepayment(payments, known);
-      if (problem || !balanced || !source || !hasPricedLines(known)) {
-        await this.shop.review(orderId, `cannot pay out: ${problem || "that takes a balanced order with priced lines and a captured payment"}`);
+      if (problem || !balanced || !source) {
+        await this.shop.review(orderId, `cannot pay out: ${problem || "that takes a balanced order and a captured payment"}`);
         return this.settleOrder(orderId);
       }
 
@@ -391,7 +385,7 @@ export class StripeCheckout {
     let obstacle = open ? `${open.id} is not decided yet` : "";
 
     for (const back of repayments.filter(({ state }) => state !== "open")) {
-      const problem = await this.bookRepayment(orderId, intent.id, back).catch(rejectionNote);
+      const problem = await this.bookRepayment(orderId, intent.id, back).then(() => "", rejectionNote);
       if (problem) {
         obstacle = `${back.id}: ${problem}`;
         await this.shop.review(orderId, obstacle);
@@ -400,23 +394,18 @@ export class StripeCheckout {
     return obstacle;
   }
 
-  /** Returns the reason why it cannot be booked, or "". */
-  private async bookRepayment(orderId: string, paymentId: string, { id, state, amountMinor, kind }: Repayment): Promise<string> {
+  private async bookRepayment(orderId: string, paymentId: string, { id, state, amountMinor, kind }: Repayment): Promise<void> {
     const { orders } = this.coffer;
     const known = await this.getOrder(orderId);
     const booked = known?.refunds.find(({ refundId }) => refundId === id);
-    const priced = known && hasPricedLines(known);
     const undo = state === "undone";
 
-    if (kind === "itemized" && !priced && !undo) {
-      return booked ? "" : "the order has no priced lines, so call RefundOrder with this ID, the units and the amount";
-    }
     if (kind !== "dispute" && undo && booked?.state !== "ORDER_REFUND_STATE_UNDONE") {
       await this.shop.review(orderId, `${id} has not reached the customer`);
     }
 
-    // Without priced lines, a payout would pass for goodwill. The shopper may have the goods, so gift cards stay spent.
-    const isReversal = kind === "dispute" || (booked ? booked.reversal : kind === "refund" && !priced);
+    // After a dispute, the shopper may have the goods, so gift cards stay spent.
+    const isReversal = kind === "dispute" || booked?.reversal;
     const order = isReversal
       ? await orders.reversePayment({ orderId, paymentId, undo, reversalId: id, amountMinor, wallets: "REVERSAL_WALLETS_KEEP" })
       : await orders.refundOrder({ orderId, paymentId, undo, refundId: id, paymentAmountMinor: amountMinor });
@@ -424,7 +413,6 @@ export class StripeCheckout {
     if (order.refund!.note) {
       await this.shop.review(orderId, `${id}: ${order.refund!.note}`);
     }
-    return "";
   }
 
   private async reviewFailedDebit(purchase: Purchase | undefined): Promise<void> {
@@ -471,10 +459,6 @@ function uncountedRepayment(payments: Payment[], known: OrderDetails): string {
     }
   }
   return "";
-}
-
-function hasPricedLines({ lines, refunds }: OrderDetails): boolean {
-  return lines.length > 0 || refunds.some(({ returned }) => returned); // all lines may have come back
 }
 
 /** Returns the message of a final rejection, such as GONE. Throws an error that may pass, so that the call is repeated. */

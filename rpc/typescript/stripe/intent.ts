@@ -11,8 +11,8 @@ export interface Repayment {
   state: "open" | "done" | "undone";
   /** Absent if it is all that remains of the payment. */
   amountMinor?: number;
-  /** A "payout" is a refund that payOut has made. An "itemized" one names its goods, for an order without priced lines. */
-  kind: "payout" | "refund" | "itemized" | "dispute";
+  /** A "payout" is a refund that payOut has made. */
+  kind: "payout" | "refund" | "dispute";
 }
 
 /** The statuses of an intent that the shopper has yet to pay. */
@@ -104,14 +104,13 @@ export async function readPayment(stripe: Stripe, id: string): Promise<Payment> 
   const repayments: Repayment[] = [];
   const uncaptured = intent.amount - intent.amount_received;
   if (uncaptured > 0) {
-    repayments.push({ id: `${id}:uncaptured`, state: "done", amountMinor: uncaptured, kind: intent.metadata.coffer_uncaptured ? "itemized" : "refund" });
+    repayments.push({ id: `${id}:uncaptured`, state: "done", amountMinor: uncaptured, kind: "refund" });
   }
 
   // A pending refund counts as done, so that its money is not paid out a second time.
   const newestFirst = await stripe.refunds.list({ payment_intent: id }).autoPagingToArray({ limit: 1000 });
   for (const { id, status, amount, metadata } of newestFirst.reverse()) {
-    const kind = metadata?.coffer_lines ? "itemized" : "refund";
-    repayments.push({ id, state: outcomes[status ?? ""] ?? "done", amountMinor: amount, kind: metadata?.coffer_payout ? "payout" : kind });
+    repayments.push({ id, state: outcomes[status ?? ""] ?? "done", amountMinor: amount, kind: metadata?.coffer_payout ? "payout" : "refund" });
   }
 
   const remaining = intent.amount_received - chargeOf(intent).amount_refunded;

@@ -4,7 +4,7 @@ import { after, afterEach, before, test } from "node:test";
 import { OrderService, RequestContextService } from "@vendure/core";
 
 import { Checkout } from "../src/checkout.js";
-import { asHeld, Shop, type Shopper, shoes, socks } from "./shop.js";
+import { Shop, type Shopper, shoes, socks } from "./shop.js";
 
 // The compiled test runs one folder deeper.
 const { Dev }: typeof import("../../typescript/dist/test/dev.js") = require("../../../typescript/dist/test/dev.js");
@@ -314,25 +314,4 @@ test("the gift card of an overpaid order is cancelled instead", async () => {
   await ann.payByBank("Settled", 5900);
   await shop.mutate(`cancelPayment(id: "${await ann.payment("gift")}") { __typename }`);
   await ann.expect("PaymentSettled", { discount: 600, bank: 5900 });
-});
-
-test("an order that was committed without a total, as by release 0.5.0, is placed, modified and refunded", async () => {
-  const ann = await paying("EARLIER");
-  const { reservations } = shop.dev.coffer;
-  const cart = { orderId: (await ann.view()).code, revision: 10n };
-  const { order } = await reservations.getOrder(cart);
-  const benefits = order!.benefits.map(asHeld);
-  await reservations.holdOrder({ ...cart, benefits, currency: "USD", ttl: { seconds: 900n } });
-  await reservations.commitOrder(cart);
-
-  await link.losing(/./, () => ann.payByBank());
-  assert.equal(await shop.jobs.run(), 0);
-  await ann.move("Modifying");
-  await ann.modify(`adjustOrderLines: ${await ann.line(0, 2)}`);
-  await ann.move("ArrangingAdditionalPayment");
-  await ann.payManually();
-  await ann.move("PaymentSettled");
-  await ann.refund("bank", "amount: 100");
-  await ann.refund("gift", "amount: 500");
-  assert.deepEqual(await ann.ledger(), { held: 0, discount: 1200, gift: 1500 });
 });
