@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/basket"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
@@ -36,16 +37,21 @@ func TestStakeOfAnArchivedBenefit(t *testing.T) {
 	history := &revision.History{Accepted: 2, Decided: 2, Revisions: []revision.Revision{
 		priced(2, revision.Cost{Benefit: "coupon", Attempt: 1, Amount: 1100, State: revision.Short}),
 	}}
-	history.Payments = []revision.Payment{
-		{ID: "p", Revision: 2, Outcome: revision.Succeeded, Bound: true, Tracked: true, Settled: true, Bought: true},
-	}
+	edit := &history.Revisions[0]
+	edit.Price.Total = 1200
+	edit.Basket.Payers = []basket.Payer{{}, {Benefit: "coupon"}}
+	edit.Basket.Lines[0].Shares = []int64{100, 1100}
+	history.Payments = []revision.Payment{{
+		ID: "p", Revision: 2, Outcome: revision.Succeeded, Bound: true, Tracked: true, Settled: true, Bought: true,
+		Amount: revision.Amount{Stated: true, Minor: 100},
+	}}
 	got := Plan(&View{
-		History: history, Facts: []Row{{Fact: OfPaidCommit("t1", "o", "p", 2), State: Pending}},
+		History: history, Facts: []Row{{Fact: OfGap("t1", "o", history), State: Pending}},
 		Reservations: []ledger.Reservation{{Key: key, Archive: 1}},
-		Archived:     []ledger.Reservation{{Key: key, Attempts: []ledger.Attempt{paid}}},
+		Archived:     []ledger.Reservation{{Key: key, InCart: true, Attempts: []ledger.Attempt{paid}}},
 	})[0]
 	if got.State != Exception || got.Stake != (Stake{Amount: 900, Currency: "BRL"}) {
-		t.Errorf("got %+v, want an exception over 900", got)
+		t.Errorf("got %s over %+v (%s), want an exception over 900", got.State, got.Stake, got.Reason)
 	}
 }
 

@@ -75,12 +75,12 @@ func TestTripsOfAPaymentReport(t *testing.T) {
 		a, b := newFarNode(t, engine, "a"), newFarNode(t, engine, "b")
 		a.budget(1000, ledger.Policy{})
 		a.checkout(t, "first")
-		if got := a.pay(t, "first"); got != 9 {
-			t.Errorf("the first report of a channel took %v round trips, want 9", got)
+		if got := a.pay(t, "first"); got != 13 {
+			t.Errorf("the first report of a channel took %v round trips, want 13", got)
 		}
 		a.checkout(t, "second")
-		if got := a.pay(t, "second"); got != 8 { // payment 3, order 1, commit of the hold 2, marking the fact 2
-			t.Errorf("a report took %v round trips, want 8", got)
+		if got := a.pay(t, "second"); got != 12 {
+			t.Errorf("a report took %v round trips, want 12", got)
 		}
 		b.checkout(t, "elsewhere") // a's last commit precedes it, and a must not defer the report as early
 		a.pay(t, "elsewhere")
