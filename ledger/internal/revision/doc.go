@@ -72,14 +72,13 @@
 //   - largest-need: The order holds the most that its current or a pinned revision needs (unneeded).
 //   - final-failure: A final failure ends its revision, unless another payment may buy it (fail).
 //   - reported-success: A success is never rejected. What it cannot spend is a problem (succeed, faultOf, Problems).
-//   - manual-reclaim: A reclaim of what a purchase could not spend is no further payment (reclaimsMissing).
 //   - void-revision: A purchase voids each later revision that lowers or removes anything (voidLesser).
 //   - later-carts: It also releases the later revisions of HoldCart (releaseLaterCarts).
 //   - plain-commit: A plain commit needs the current revision, or one that it pins (DecideCommit, keptByOwnPin).
-//   - unpaid-revision: An unpaid revision obliges nobody (Release, Unspent).
+//   - unpaid-revision: An unpaid revision obliges nobody (Release).
 //   - same-payment-edit: Only a plain commit that names an edit lets a payment buy it too (buyEdit).
 //   - one-purchase: One cart is bought once, under however many revisions (samePurchase, isOneTooMany).
-//   - reversed-payment: Without a total, a chargeback sent as a refund returns what its payment bought (scopeOf, BoughtBy).
+//   - reversed-payment: The reversal of one of several payments returns what that payment bought (PlanReversal).
 //   - spare-payment: The refund of a payment that the order does not need returns only what it alone bought (isSpare).
 //   - waiting-refund: A refund waits for its payment (Awaits).
 //   - any-order: Refunds and undos have the same outcome in any order, so an undo is final for its ID (IsCovered, Uncover).
@@ -91,7 +90,7 @@
 //
 //   - due: What is due is the total, less the payments that stand, and the benefits that are spent or open (due).
 //   - stated-payment: A new payment states its revision, its amount and its ID (CheckStated, CheckNamed).
-//   - unstated-payment: No other route pays what is due without an amount (CheckSingleCommit, Amend, countUnstatedAsZero).
+//   - unstated-payment: No other route pays what is due without an amount (countUnstatedAsZero).
 //   - free-commit: A payment above 0 is never bound to a revision by claiming its commit of 0 (mayClaim).
 //   - verdict: Payments add up, and the order ships when they leave no difference but what it owes (compare, CheckAmount).
 //   - accepted-difference: A difference has one case, in which a person can accept it (OpenGap, AcceptGap).
@@ -101,6 +100,8 @@
 //   - refunded-first: A payment buys even if its money is back already (BuysAlthoughRefunded).
 //   - reversal: A payment that goes back takes its purchase along, unless the others cover it (PlanReversal).
 //   - paid-again: Those benefits are spent again if the paid revision lacks them (needsShares).
+//   - cancellation: A fact that cancels or completes an order releases what is unpaid, and refunds nothing (package fact).
+//   - whole-orders: Facts and registered payments list no benefits, and move no reservations (IsReservations).
 //
 // A refund has one of five states; refund_state.go has their table.
 package revision
