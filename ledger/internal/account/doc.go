@@ -26,9 +26,8 @@
 //   - equation: It also holds for a total of 0, for unknown amounts, and if more goes back than was paid (Of).
 //   - payment-amounts: A payment counts with the highest amount that its messages state (package revision).
 //   - refund-amounts: Only money without goods pays back an overpayment (package order).
-//   - unstated-amounts: What an edit has due is unknown while a payment or a return lacks its amount (package revision).
+//   - unstated-amounts: A return without an amount leaves its money owed, so what an edit has due is known (package revision).
 //   - edits: The account bounds an edit's total, and shows what an undo or a late commit leaves open (package order).
-//   - without-total: A revision without a total is judged by the payments that stand (package revision).
 //   - collection: A commit may name a date, until which the rest is to collect, and is no shortfall (toCollect).
 //   - collection-files: An order file may list what is to collect as paid. Its "cancelled" is then a return of everything.
 //   - collection-records: An order that awaits money is exported with it, and stays out of the archive.
@@ -41,7 +40,7 @@
 //   - captures: Captures first add up to the payment's amount, and more is a double charge (Rows.Captures).
 //   - processing-debit: A payment that only a statement has is a warning while its order's holds stand (package difference).
 //   - same-money: A row and a call about the same money count once, in either order (Payment.Match).
-//   - matching: A row belongs to a call by its ID, then by its amount, then for lack of an amount (Payment.Match).
+//   - matching: A row belongs to a call by its ID, and then by its amount (Payment.Match).
 //   - missing-payment: A payment that names its channel must be in that channel's statements (package difference).
 //   - order-file: An order file is compared with the account, and never recorded (Account.Explains, package difference).
 //   - file-reversals: It may know of any reversal, but must have every refund (Account.Explains).
@@ -51,7 +50,11 @@
 //   - file-endings: A refunded or cancelled order gets a case only for what has not gone back (package difference).
 //   - file-lost-return: If a refunded order is paid out in part, goods that are not back get a case (package difference).
 //   - row-repairs: A statement's case has a repair only if the rows say which call was missed (package difference).
-//   - benefit-cases: An order with a total keeps the cases and repairs of single benefits (package difference).
+//   - benefit-cases: What one benefit lacks shows in a verdict, a fact or a case, and is repaired for the whole order.
+//   - held-twice: Equal benefits with one quote, or of which the order file has one, get a case (package difference).
+//   - failed-payment: So does a committed payment that has failed (package difference).
+//   - foreign-reservation: So does a reservation with money under an order's ID (package difference).
+//   - reservations: Reconciliation skips an ID of reservations, and reports an order that it does not know at all.
 //   - repair: A repair is the call that was missed, and is refused once the order has changed (package order).
 //   - claimed-repair: The real message claims its repair, so nothing moves twice (package revision).
 //   - withdrawn-repair: A repair that has mistaken a refund for a reversal gives way to it (package revision).
