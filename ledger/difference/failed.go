@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/account"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
@@ -40,11 +42,14 @@ func (w *whole) hasFailed(p account.Payment) bool {
 	// A failure that was applied came before the commit, as when a customer tries again under the same ID.
 	contradicts := func(f fact.Row) bool { return f.Kind == fact.PaymentFailed && f.Ref == p.ID && f.State.Open() }
 
-	// A commit without a payment ID rests on the payments that were registered for its revision.
+	// A commit with neither a payment ID nor paid rests on the payments that were registered for its revision.
 	commit := w.History.Payment(p.ID)
+	namesNothing := commit.Anonymous && slices.ContainsFunc(w.spent(), func(s stake) bool {
+		return revision.Receipt(s.attempt, ledger.OpCommit, "") != nil
+	})
 	isBehindCommit := func(registered payment.Payment) bool {
 		binding := w.History.Payment(registered.ID)
-		return registered.ID == p.ID || commit.Anonymous && binding != nil && binding.Revision == commit.Revision
+		return registered.ID == p.ID || namesNothing && binding != nil && binding.Revision == commit.Revision
 	}
 
 	return slices.ContainsFunc(w.Facts, contradicts) || slices.ContainsFunc(w.Payments, isBehindCommit)
