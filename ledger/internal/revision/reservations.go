@@ -39,10 +39,8 @@ func WasHeld(res *ledger.Reservation) bool {
 }
 
 // IsForeign reports whether a row is a reservation that no command on the whole ID has used. An order takes no part of it.
-func IsForeign(res *ledger.Reservation) bool {
-	isStored := len(res.Attempts) > 0 || res.Archive != 0
-	return isStored && !res.InCart
-}
+// The stub of an archived row has lost InCart, and so may be a benefit.
+func IsForeign(res *ledger.Reservation) bool { return len(res.Attempts) > 0 && !res.InCart }
 
 // WithoutForeign returns the rows that can be benefits of an order.
 func (b Benefits) WithoutForeign() Benefits {
