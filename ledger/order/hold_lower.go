@@ -84,10 +84,14 @@ func acceptRevision(o *Order, _ []ledger.Refusal) outcome {
 
 // recordRevision records the revision that the order now holds, and returns its number.
 func (c cart) recordRevision() uint64 {
-	// A saga's hold makes reservations, which need no history. One that was stored with a history keeps it.
 	o := c.order
+	if o.onTrial { // without lines, it would turn the order into reservations
+		return o.Accepted
+	}
+
+	// A saga's hold makes reservations, which need no history. One that was stored with a history keeps it.
 	hasHistory := c.Command.Order.Total != nil || o.History.Started()
-	if !c.Recorded || !hasHistory || o.onTrial {
+	if !c.Recorded || !hasHistory {
 		return c.Revision
 	}
 
