@@ -180,7 +180,9 @@ func describeBill(o *cofferv1.Order) (text string) {
 	if o.GetHoldsEnded() {
 		text += "; holds ended"
 	}
-	text += "; " + short(o.GetVerdict())
+	if o.GetVerdict() != 0 {
+		text += "; " + short(o.GetVerdict())
+	}
 	if o.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_SHIP {
 		text += fmt.Sprint(" revision ", o.GetVerdictRevision())
 	}
