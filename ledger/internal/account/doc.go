@@ -55,6 +55,7 @@
 //   - failed-payment: So does a committed payment that has failed (package difference).
 //   - foreign-reservation: So does a reservation with money under an order's ID (package difference).
 //   - reservations: Reconciliation skips an ID of reservations, and reports an order that it does not know at all.
+//   - upgrade-review: A stored order without lines gets a case if it needed a person, and had none (package migrate).
 //   - repair: A repair is the call that was missed, and is refused once the order has changed (package order).
 //   - claimed-repair: The real message claims its repair, so nothing moves twice (package revision).
 //   - withdrawn-repair: A repair that has mistaken a refund for a reversal gives way to it (package revision).

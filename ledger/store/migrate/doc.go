@@ -14,6 +14,8 @@
 // A step may run beside nodes that serve the store's format. Those on which commands depend finish before a node of this
 // release serves. The others run while nodes serve, once the store has the format that they write.
 //
+// The raise to format 11 is followed by steps that only open cases; see reviews.go.
+//
 // History stays as it is: no step rewrites a block, an archive file, or the payers of a charge, and a correction is a new
 // block. Indexes that "coffer store reindex" can drop are built in the background, and have no step.
 package migrate

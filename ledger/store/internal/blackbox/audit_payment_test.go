@@ -38,7 +38,7 @@ func (b *bench) pays(id, part string, results ...payment.Result) {
 func paymentStory(b *bench) {
 	b.pays("open", "a")
 	b.pays("paid", "b", payment.ResultUnknown, payment.ResultSucceeded)
-	if _, err := b.Due.RefundPayment(context.Background(), paymentKey("paid"), payment.Return{ID: "r", Taken: true, Lines: []fact.Line{{Benefit: "coupon", Amount: 5}}}); err != nil {
+	if _, err := b.Due.RefundPayment(context.Background(), paymentKey("paid"), payment.Return{ID: "r", Taken: true}); err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
 	b.pays("late", "c", payment.ResultFailed, payment.ResultSucceeded)

@@ -121,7 +121,10 @@ func TestRoundTripsOfUnevenBlocks(t *testing.T) {
 func TestRoundTripsOfReconciliation(t *testing.T) {
 	t.Parallel()
 	b, ctx := newFarBench(t), t.Context()
-	b.history("spring", reconciler.MaxOrders)
+	b.history("spring", 0)
+	for i := range reconciler.MaxOrders {
+		b.Must(holdOrder("spring", fmt.Sprint("o", i), "coupon"))
+	}
 	var orders []reconciler.Key
 	b.costs("all orders", 4, reconciler.MaxOrders, func() (_ int, err error) {
 		orders, _, err = b.Reconciler.All(ctx, "t1", db.Page{Size: db.MaxPageSize})

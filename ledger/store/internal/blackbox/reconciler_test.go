@@ -32,10 +32,38 @@ func openShop(t *testing.T) *shop {
 	return s
 }
 
+// holdOrder returns the first revision of an order of 9000, with a discount of 30 under each key.
+func holdOrder(budget, order string, keys ...string) ledger.Command {
+	cart := &ledger.OrderCommand{
+		Revision: 1, Total: new(int64(9000)), Currency: "BRL", Lines: []ledger.PricedLine{{ID: "hat", Quantity: 1, Price: 9000}},
+	}
+	for _, key := range keys {
+		cart.Benefits = append(cart.Benefits, ledger.CartBenefit{Key: key, Budget: budgetID(budget), Amount: 30, Currency: "BRL"})
+	}
+	return ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: "t1", Order: order}, TTL: time.Hour, Order: cart}
+}
+
+// commitOrder returns the commit of that revision, by a payment with the same ID as its order.
+func commitOrder(order string, amount int64) ledger.Command {
+	cart := &ledger.OrderCommand{Revision: 1, Amount: &amount}
+	return ledger.Command{Op: ledger.OpCommitOrder, Key: ledger.OrderKey{Tenant: "t1", Order: order}, ID: order, Order: cart}
+}
+
+// refundBenefit returns the refund of an amount of one of an order's benefits.
+func refundBenefit(order, key string, amount int64) ledger.Command {
+	cart := &ledger.OrderCommand{Refund: &ledger.RefundRequest{Amounts: map[string]int64{key: amount}}}
+	return ledger.Command{Op: ledger.OpRefundOrder, Key: ledger.OrderKey{Tenant: "t1", Order: order}, ID: "r", Order: cart}
+}
+
+// withFile returns the options that compare order o with a line.
+func withFile(l difference.Line) reconciler.Look {
+	return reconciler.Look{Files: map[reconciler.Key]*difference.Line{{Tenant: "t1", Order: "o"}: &l}}
+}
+
 // pay records a payment with the same ID as its order.
 func (s *shop) pay(order string, result payment.Result) {
 	s.Helper()
-	r := payment.Request{Tenant: "t1", ID: order, Order: order, Amount: 9000, Currency: "BRL", Channel: "acme"}.Normalize()
+	r := payment.Request{Tenant: "t1", ID: order, Order: order, Amount: 8970, Currency: "BRL", Channel: "acme"}.Normalize()
 	if _, err := s.Due.StartPayment(s.ctx, r); err != nil {
 		s.Fatal(storetest.Causes(err))
 	}
@@ -71,24 +99,25 @@ func (s *shop) wants(step, order string, opts reconciler.Look, found, open strin
 	}
 }
 
-// A difference has a case from the end of the grace period until it is resolved. Results for a past cutoff do not
-// change.
+// A difference has a case from the end of the grace period until it is resolved. An order that has changed since a cutoff
+// is not compared as of that time.
 func TestCasesFollowOrders(t *testing.T) {
 	t.Parallel()
 	s := openShop(t)
-	s.Must(storetest.Reserve("spring", "o", 30))
-	s.Clock.Advance(time.Minute)
-	s.pay("o", payment.ResultSucceeded)
-	s.wants("in motion", "o", reconciler.Look{}, "", "[]")
+	paid := withFile(difference.Line{State: difference.Paid, Money: true, Paid: 8970})
+
+	s.Must(holdOrder("spring", "o", "coupon"))
+	s.wants("in motion", "o", paid, "", "[]")
 	s.Clock.Advance(reconcileGrace)
-	cutoff := s.Clock.Now()
-	s.wants("at rest", "o", reconciler.Look{}, "PAID_NOT_COMMITTED 30", "[{t1 o}]")
+	s.wants("at rest", "o", paid, "PAID_NOT_COMMITTED 30", "[{t1 o}]")
+
+	cancelled := withFile(difference.Line{State: difference.Cancelled})
+	cancelled.Cutoff = s.Clock.Now()
 	s.Clock.Advance(time.Minute)
-	s.Must(storetest.On(ledger.OpCommit, "o", "o", 0))
+	s.Must(commitOrder("o", 8970))
 	s.wants("repaired", "o", reconciler.Look{}, "", "[]")
 	s.Clock.Advance(time.Hour)
-	s.wants("as it was", "o", reconciler.Look{Cutoff: cutoff}, "PAID_NOT_COMMITTED 30", "[]")
-	s.wants("as it was before", "o", reconciler.Look{Cutoff: cutoff.Add(-reconcileGrace)}, "", "[]")
+	s.wants("changed since the cutoff", "o", cancelled, "", "[]")
 	s.Audit()
 }
 
@@ -96,7 +125,7 @@ func TestCasesFollowOrders(t *testing.T) {
 func TestDismissedCases(t *testing.T) {
 	t.Parallel()
 	s := openShop(t)
-	s.Must(storetest.Reserve("spring", "o", 30), storetest.On(ledger.OpCommit, "o", "o", 0))
+	s.Must(holdOrder("spring", "o", "coupon"), commitOrder("o", 8970))
 	s.pay("o", payment.ResultFailed)
 	s.Clock.Advance(reconcileGrace)
 	s.wants("found", "o", reconciler.Look{}, "COMMITTED_NOT_PAID 30", "[{t1 o}]")
@@ -104,7 +133,7 @@ func TestDismissedCases(t *testing.T) {
 		t.Fatal(storetest.Causes(err))
 	}
 	s.wants("dismissed", "o", reconciler.Look{}, "COMMITTED_NOT_PAID 30", "[]")
-	s.Must(storetest.On(ledger.OpReverse, "o", "r", 10))
+	s.Must(refundBenefit("o", "coupon", 10))
 	s.Clock.Advance(reconcileGrace)
 	s.wants("another amount", "o", reconciler.Look{}, "COMMITTED_NOT_PAID 20", "[{t1 o}]")
 }
@@ -113,18 +142,14 @@ func TestDismissedCases(t *testing.T) {
 func TestOrderFiles(t *testing.T) {
 	t.Parallel()
 	s := openShop(t)
-	again := storetest.Reserve("spring", "o", 30)
-	again.Key.Benefit = "coupon-again"
-	s.Must(storetest.Reserve("spring", "o", 30), again, storetest.On(ledger.OpCommit, "o", "p", 0))
+	s.Must(holdOrder("spring", "o", "again", "coupon"), commitOrder("o", 8940))
 	s.Clock.Advance(reconcileGrace)
 	s.wants("nobody speaks of it", "o", reconciler.Look{}, "", "[]")
-	file := &difference.Line{State: difference.Paid, Currency: "BRL", Benefits: []fact.Line{{Amount: 30}}}
-	opts := reconciler.Look{Files: map[reconciler.Key]*difference.Line{{Tenant: "t1", Order: "o"}: file}}
+	opts := withFile(difference.Line{State: difference.Paid, Currency: "BRL", Benefits: []fact.Line{{Amount: 30}}})
 	s.wants("with the file", "o", opts, "HELD_TWICE 30", "[{t1 o}]")
 	s.wants("without it", "o", reconciler.Look{}, "", "[{t1 o}]")
-	again.Op, again.Budget, again.Amount, again.Currency, again.TTL = ledger.OpRelease, ledger.BudgetID{}, 0, "", 0
-	s.Must(again)
-	s.wants("released", "o", reconciler.Look{}, "", "[]")
+	s.Must(refundBenefit("o", "coupon", 30))
+	s.wants("refunded", "o", reconciler.Look{}, "", "[]")
 	if rows := s.Rows(s.Keys.OrderFile("t1", "o").All()); len(rows) != 0 {
 		t.Errorf("%d lines of files are left", len(rows))
 	}

@@ -127,7 +127,7 @@ func TestReadRoundsOfPayments(t *testing.T) {
 	holds := make([]schema.DueKey, 50)
 	for i := range holds {
 		order := fmt.Sprint("o", i)
-		b.Must(reserve("spring", order, 100))
+		b.Must(holdOrder("spring", order, "coupon"))
 		holds[i] = schema.DueKey{OrderKey: orderKey(order), Attempt: 1}
 		r := payment.Request{Tenant: "t1", ID: "p" + order, Order: order, Amount: 100, Currency: "BRL", Channel: "acme"}.Normalize()
 		if _, err := b.Due.StartPayment(ctx, r); err != nil {
