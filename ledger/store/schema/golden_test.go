@@ -61,6 +61,10 @@ func record(t *testing.T, kind string, lines []string) {
 	}
 }
 
+// retiredFields matches the fields that only the quotes of orders without lines had. Decoders skip them, so a row loses them,
+// and nothing else, when it is written again.
+var retiredFields = regexp.MustCompile(`^(EncodeOrderRefund Requotes\[|EncodeRevision Lines\[\d+\]\.(Gross=|Returned\[|Before\[))`)
+
 // Each line is "ENCODER HEX FIELD=VALUE…". The bytes decode to those fields, and the fields encode to those bytes.
 func TestGoldenRows(t *testing.T) {
 	t.Parallel()
@@ -78,10 +82,17 @@ func TestGoldenRows(t *testing.T) {
 				continue
 			}
 			got := fieldsOf(reflect.ValueOf(v), "")
-			if lost := without(words[1:], got); len(lost) > 0 {
-				t.Errorf("%s: stored bytes %.16x… mean %v, and decode to %v", name, stored, lost, without(got, words[1:]))
+			want := slices.DeleteFunc(slices.Clone(words[1:]), func(field string) bool { return retiredFields.MatchString(name + " " + field) })
+			if lost := without(want, got); len(lost) > 0 {
+				t.Errorf("%s: stored bytes %.16x… mean %v, and decode to %v", name, stored, lost, without(got, want))
 			}
-			if again := typ.encode(v); !bytes.Equal(again, stored) {
+
+			again := typ.encode(v)
+			if hasRetired := len(want) < len(words[1:]); hasRetired {
+				if rewritten, err := typ.decode(again); err != nil || !reflect.DeepEqual(rewritten, v) {
+					t.Errorf("%s: a value stored as\n%x\nchanges when it is written again: %v", name, stored, err)
+				}
+			} else if !bytes.Equal(again, stored) {
 				t.Errorf("%s: a value stored as\n%x\nencodes to\n%x", name, stored, again)
 			}
 		}
