@@ -1280,8 +1280,8 @@ type RefundOrderRequest struct {
 	Lines []*RefundLine `protobuf:"bytes,3,rep,name=lines,proto3" json:"lines,omitempty"`
 	// Amounts to return to single benefits, by benefit key, such as to a gift card alone.
 	//
-	// If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave the
-	// benefit out. For a benefit that cost nothing, an amount of 0 makes the order no longer count toward its limits.
+	// They cannot be combined with lines, so send them under a refund id of their own. For a benefit that cost nothing,
+	// an amount of 0 makes the order no longer count toward its limits.
 	AmountsMinor map[string]int64 `protobuf:"bytes,4,rep,name=amounts_minor,json=amountsMinor,proto3" json:"amounts_minor,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// Returns the whole order, including shipping. It cannot be combined with lines, amounts_minor or payment_id.
 	//

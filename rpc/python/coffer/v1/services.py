@@ -2465,9 +2465,8 @@ class ReservationService(Service):
 
         amounts_minor: Amounts to return to single benefits, by benefit key, such as to a gift card alone.
 
-        If the benefit's quote has one of the request's lines, the amount must be the benefit's share, or 0 to leave
-        the benefit out. For a benefit that cost nothing, an amount of 0 makes the order no longer count toward its
-        limits.
+        They cannot be combined with lines, so send them under a refund id of their own. For a benefit that cost
+        nothing, an amount of 0 makes the order no longer count toward its limits.
 
         everything: Returns the whole order, including shipping. It cannot be combined with lines, amounts_minor or
         payment_id.
