@@ -125,10 +125,8 @@ func (o *orderHold) resolveCurrencies(ctx context.Context, s *cli.Server, benefi
 		if err != nil {
 			return err
 		}
-		if len(o.Item)+len(o.Shipping) > 0 { // benefits refer to the lines, and an edit needs them
-			if err := o.addPrices(ctx, s, benefits, req); err != nil {
-				return err
-			}
+		if err := o.addPrices(ctx, s, benefits, req); err != nil {
+			return err
 		}
 
 		rejection, err := previewRejection(ctx, s, &cofferv1.Command{Command: &cofferv1.Command_HoldOrder{HoldOrder: req}})

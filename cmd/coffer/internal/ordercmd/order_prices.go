@@ -78,7 +78,7 @@ func (o *orderHold) addPrices(ctx context.Context, s *cli.Server, benefits []ben
 	}
 
 	flag.currency = cmp.Or(flag.currency, currencyOfBenefits(benefits, flag.major))
-	if len(lines) > 0 && isProvisional(flag.currency) {
+	if isProvisional(flag.currency) {
 		known, _ := s.GetOrder(ctx, &cofferv1.GetOrderRequest{OrderId: o.Order}) // the hold reports any failure
 		flag.currency = cmp.Or(known.GetOrder().GetCurrency(), flag.currency)
 	}

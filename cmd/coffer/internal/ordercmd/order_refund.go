@@ -42,9 +42,9 @@ type orderRefund struct {
 
 func (orderRefund) Help() string {
 	return `For goods that come back, "coffer order return" and "coffer order payout" are simpler. This
-command does the work of both in one call, and --benefit returns an amount to one campaign or
-gift card. --all excludes --payment, so report the payout separately. A rejected refund moves
-nothing.
+command does the work of both in one call. Instead of --item, --benefit returns an amount to one
+campaign or gift card. --all excludes --payment, so report the payout separately. A rejected
+refund moves nothing.
 
 If the ID has reservations, --all refunds each of them, and --undo takes that back. A benefit
 after the ID names one reservation, which is refunded by --amount, --item or --all. A
