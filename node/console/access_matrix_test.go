@@ -227,7 +227,7 @@ func TestRestrictedKeys(t *testing.T) {
 			Funders: []*cofferv1.QuoteFunder{{FunderId: "acme", Weight: 1}},
 		}
 		w.must(ops.HoldOrder(ctx, cart))
-		w.must(ops.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: brand, Revision: 1, PaymentId: brand}))
+		w.must(ops.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: brand, Revision: 1, PaymentId: brand, AmountMinor: new(int64(900))}))
 		type object = map[string]any
 		values[brand] = object{
 			"budget": budget, "wallet": wallet, "batch_id": brand, "code_id": code.GetCoupon().GetCodeId(), "scope": object{"funder": brand},

@@ -32,6 +32,7 @@ var fundingRule = &cofferv1.ApprovalPolicy{Rules: []*cofferv1.ApprovalRule{
 func cartOf(order string) *cofferv1.HoldOrderRequest {
 	return &cofferv1.HoldOrderRequest{
 		OrderId: order, Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour),
+		Lines:    []*cofferv1.PricedLine{{LineId: "l", PriceMinor: new(int64(1000))}},
 		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Budget: "SPRING", AmountMinor: 100}},
 	}
 }

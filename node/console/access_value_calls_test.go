@@ -54,8 +54,8 @@ PaymentService/SettlePayment {"payment_id":"p","result":"PAYMENT_RESULT_SUCCEEDE
 PaymentService/RefundPayment {"payment_id":"p","refund_id":"r","amount_minor":9}
 PaymentService/BookStatement {"channel":"c","bookings":[{"payment_id":"p","returned":$bool,"amount_minor":9,"currency":"BRL"}]}
 ReservationService/HoldCart {"order_id":"priced","currency":"BRL","customer":"$wallet","use_wallet":true,"lines":[{"line_id":"a","price_minor":900000}]}
-ReservationService/HoldOrder {"order_id":"cart","revision":2,$ttl,"benefits":[{"benefit_key":"b","wallet":"$wallet",$money}]}
-ReservationService/CommitOrder {"order_id":"cart","revision":1,"paid":$bool}
+ReservationService/HoldOrder {"order_id":"cart","revision":2,$ttl,"currency":"BRL","total_minor":90000000,"benefits":[{"benefit_key":"b","wallet":"$wallet",$money}]}
+ReservationService/CommitOrder {"order_id":"cart","revision":1,"payment_id":"p","amount_minor":90000000,"paid":$bool}
 ReservationService/ReleaseOrder {"order_id":"cart","revision":1}
 ReservationService/RefundOrder {"order_id":"cart","refund_id":"r","everything":true}
 ReservationService/ReversePayment {"order_id":"cart","reversal_id":"v","payment_id":"p","wallets":"REVERSAL_WALLETS_RETURN"}
@@ -117,7 +117,7 @@ CreditService/Grant {"wallet":"expiring","idempotency_key":"a","amount_minor":90
 CreditService/Charge {"job_id":"charged","wallet":"expiring",$fortune}
 CreditService/Hold {"job_id":"running","wallet":"expiring",$fortune,$ttl}
 ReservationService/Reserve {$benefit,"wallet":"expiring",$fortune,$ttl}
-ReservationService/HoldOrder {"order_id":"cart","revision":1,$ttl,"benefits":[{"benefit_key":"b","wallet":"expiring",$fortune}]}
+ReservationService/HoldOrder {"order_id":"cart","revision":1,$ttl,"currency":"BRL","total_minor":90000000,"benefits":[{"benefit_key":"b","wallet":"expiring",$fortune}]}
 ImportService/ImportRecords {"records":[{"balance":{"wallet":"emptied","code":{"code":"CARD-emptied"},$opening}}]}
 ImportService/ImportRecords {"update":true,"records":[{"balance":{"wallet":"emptied","currency":"BRL","balance_minor":0}}]}
 ImportService/ImportRecords {"records":[{"balance":{"wallet":"shortened","code":{"code":"CARD-shortened"},$opening}}]}

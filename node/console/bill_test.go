@@ -156,13 +156,12 @@ func TestPricedOrderOffersOnlyReturn(t *testing.T) {
 	s, b := openTill(t)
 	s.sellLined()
 	b.open(linedPage).omits(t, "Refund…")
-	b.open("order?id=basket").unfolded().has(t, "Refund…")
+
+	p := b.send("show?view=refund", "id", "lined", "benefit", "coupon", "attempt", "1", "amount", "1", "reason", "torn")
+	p.has(t, "changes only as a whole", ">Preview<")
 
 	token := b.open("zone").field("form")
-	for _, path := range []string{"refund?id=lined&benefit=coupon&attempt=1", "refund-order?id=lined"} {
-		b.open(path).isAt(t, "return?id=lined")
-		b.send(path, "form", token, "amount", "1", "extent", "Everything", "reason", "torn").isAt(t, "return?id=lined")
-	}
+	b.send("refund?id=lined&benefit=coupon&attempt=1", "form", token, "amount", "1", "reason", "torn").has(t, "changes only as a whole")
 	s.wantRefunded("AUTUMN", 0)
 }
 

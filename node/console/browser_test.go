@@ -140,8 +140,8 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 		"change-code?id=" + w.codeID, "search?q=HELLO",
 		"create-campaign?offer=bundle&via=shared", newSpring + "offer=shop&via=automatic", strings.Replace(promotion, "TENOFF", "WINTER", 1), "budget?id=TENOFF", "add-codes?id=TENOFF",
 		"change-discount?id=TENOFF", "change-discount?id=TENOFF&offer=choose", "change-discount?id=TENOFF&percent=15&except=sale&only=shoes&automatic=yes&version=1&reason=r",
-		"order?id=short", "order?id=basket", "refund-order?id=basket", "refund-order?id=basket&reason=r&" + sockUnits + "=1", "search?q=ana@example.com",
-		pricedPage, "refund-order?id=priced",
+		"order?id=short", "order?id=basket", "release-order?id=o-4", "search?q=ana@example.com",
+		pricedPage,
 		"cards", linedPage, "orders", "customer?id=c-55", "owing", "return?id=lined", "return?id=lined&reason=r&" + sockUnits + "=1", "payout?id=lined", "store-credit?order=lined",
 	} {
 		do(t, ctx, chromedp.Navigate(at+"/"+path))

@@ -61,7 +61,7 @@ func TestCodesStaySecret(t *testing.T) {
 		b.send("search", "q", "code="+text).url.String(), b.send("show?view=customer", "id", text).url.String(),
 	}
 	const reserve = `{"reserve":{"order_id":"o","benefit_key":"b","budget":"X","amount_minor":1,"currency":"BRL","ttl":"60s"}}`
-	const cart = `{"order_id":"o","revision":1,"currency":"BRL","ttl":"60s","benefits":[{"benefit_key":"b","wallet":"X","amount_minor":1}]}`
+	const cart = `{"order_id":"o","revision":1,"currency":"BRL","ttl":"60s","total_minor":9,"benefits":[{"benefit_key":"b","wallet":"X","amount_minor":1}]}`
 	for call, request := range map[string]string{
 		"ReservationService/Execute":     `{"commands":[` + reserve + `,{"hold_order":` + cart + `}]}`,
 		"ReservationService/ExecuteBulk": `{"template":` + strings.Replace(reserve, `"order_id":"o",`, "", 1) + `,"order_ids":["p"]}`,

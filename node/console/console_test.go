@@ -155,9 +155,9 @@ func TestActions(t *testing.T) {
 		{"refund?id=o-1&benefit=coupon&attempt=1", []string{"amount", "1.00", "reason", "one came back"}, []string{"The amount was refunded.", "Refunded 1.00 BRL", "one came back (operator)"}},
 		{"refund?id=o-6&benefit=gift&attempt=1", []string{"units0", "2", "reason", "two shirts"}, []string{"The amount was refunded.", "Refunded 4.00 BRL", "line shirt ×2"}},
 		{"release?id=o-3&benefit=coupon&attempt=1", []string{"reason", "he gave up"}, []string{"The hold was released.", "Released 12.50 BRL", "he gave up (operator)"}},
-		{"resolve?id=o-4&benefit=coupon&attempt=1", []string{"command", "commit"}, []string{"The request is resolved", "COMMIT voided after a caller lost the response"}},
+		{"resolve?id=o-0&benefit=coupon&attempt=1", []string{"command", "commit"}, []string{"The request is resolved", "COMMIT voided after a caller lost the response"}},
 		{"settle-payment?id=p-1", []string{"result", "succeeded", "reason", "the bank says so"}, []string{"The payment is settled.", "the bank says so", "Shown to the customer", "paid"}},
-		{"repair-case?id=ORPHAN_HOLD%2Fo-4%2Fcoupon", nil, []string{"The repair was recorded.", "Released 12.50 BRL", "case:ORPHAN_HOLD/o-4/coupon"}},
+		{"repair-case?id=ORPHAN_HOLD%2Fo-4%2Fcoupon", nil, []string{"The repair was recorded.", "Released 12.50 BRL", "settled by a RELEASE"}},
 		{"close-case?id=HELD_TWICE%2Fo-3%2Fcoupon", []string{"reason", "one is a gift"}, []string{"The case is closed.", "one is a gift", "It was closed manually.", "One is a gift <span"}},
 		{"pause?id=bus", []string{"reason", "maintenance"}, []string{"Deliveries are paused.", "Paused: maintenance", "Resume…"}},
 		{"resume?id=bus", nil, []string{"Deliveries have resumed."}},
@@ -225,7 +225,7 @@ func TestPreviews(t *testing.T) {
 	before := len(w.rows())
 	version := b.open("update?id=SPRING").field("version")
 	for ask, says := range map[string][]string{
-		"repair-case?id=ORPHAN_HOLD%2Fo-4%2Fcoupon":                 {"Held", "12.50 BRL", "0.00 BRL", "965.00 BRL", "Release the hold of 12.50 BRL for coupon of order o-4"},
+		"repair-case?id=ORPHAN_HOLD%2Fo-4%2Fcoupon":                 {"The suggested repair is to release order o-4, which holds 12.50 BRL"},
 		"fund?id=SPRING&amount=5&reason=r":                          {"Available in SPRING", "952.50 BRL", "957.50 BRL", "Funded", "1,005.00 BRL", "Add 5.00 BRL"},
 		"grant?id=acme&amount=5&reason=r":                           {"Available in acme", "450 CREDIT", "455 CREDIT"},
 		"grant?id=acme&amount=5&days=soon&reason=r":                 {"The validity is \"soon\" days", ">Preview<"},
@@ -237,8 +237,8 @@ func TestPreviews(t *testing.T) {
 		"refund?id=o-6&benefit=gift&attempt=1&units0=3&reason=r":    {"Refunded", "6.00 BRL"},
 		"refund?id=o-6&benefit=gift&attempt=1&units0=4&reason=r":    {"Refund too large"},
 		"release?id=o-3&benefit=coupon&attempt=1":                   {"Held", "12.50 BRL", "0.00 BRL", "965.00 BRL"},
-		"resolve?id=o-4&benefit=coupon&attempt=1&command=reserve":   {"The request took effect, and stands."},
-		"resolve?id=o-4&benefit=coupon&attempt=1&command=commit":    {"The request has not taken effect. Resolving voids it."},
+		"resolve?id=o-0&benefit=coupon&attempt=1&command=reserve":   {"The request took effect, and stands."},
+		"resolve?id=o-0&benefit=coupon&attempt=1&command=commit":    {"The request has not taken effect. Resolving voids it."},
 		"freeze?id=SPRING":                                                        {"State", "open", "frozen"},
 		"reshard?id=SPRING&buckets=3&reason=r":                                    {"Buckets", "<b>3</b>"},
 		"reshard?id=SPRING&buckets=2&reason=r":                                    {">Preview<", "alert"},

@@ -54,7 +54,7 @@ func TestRefusedCartAndNewCode(t *testing.T) {
 	b.fill(b.open(sale))
 	cart := func(order string) error {
 		_, err := shop.HoldOrder(t.Context(), &cofferv1.HoldOrderRequest{
-			OrderId: order, Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour), Attributes: map[string]string{"customer": "c-1"},
+			OrderId: order, Revision: 1, TotalMinor: new(int64(2500)), Currency: "BRL", Ttl: durationpb.New(time.Hour), Attributes: map[string]string{"customer": "c-1"},
 			Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: "SAVE20", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 500}},
 		})
 		return err
@@ -84,14 +84,14 @@ func TestCasesTogether(t *testing.T) {
 	w.Must(storetest.Create("SPRING", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "SPRING", "f", 5000))
 	for i := range 3 {
 		k := reconciler.Key{Tenant: tenant, Order: fmt.Sprint("o-", i)}
-		w.Must(storetest.Reserve("SPRING", k.Order, 1000))
+		w.must(w.client(b.at, "").HoldOrder(t.Context(), couponCart(k.Order, 1000)))
 		if _, _, err := w.Reconciler.Orders(t.Context(), []reconciler.Key{k}, reconciler.Look{Files: map[reconciler.Key]*difference.Line{k: {State: difference.Cancelled}}}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	b.open("cases?kind=ORPHAN_HOLD").has(t, "Repair all…", "Close all…")
 	review := b.open("repair-cases?kind=ORPHAN_HOLD")
-	review.has(t, "Repair 3 cases", "Release the hold of 10.00 BRL for coupon of order o-2")
+	review.has(t, "Repair 3 cases", "Release order o-2, which holds 10.00 BRL")
 	b.fill(review).has(t, "The repairs were recorded.")
 	if got := w.Totals(storetest.Budget("SPRING")); got != (ledger.Balances{Funded: 5000, Available: 5000}) {
 		t.Errorf("after the repairs the budget has %+v", got)

@@ -167,13 +167,13 @@ func member(name, response string) string {
 func (p *planter) plantOrders() {
 	const benefit, held = `"benefit_key":"b","budget":"SPRING","amount_minor":1`, `"currency":"BRL","ttl":"60s"`
 	p.call("ReservationService/Reserve", `"order_id":"a-1",`+benefit+`,`+held)
-	p.call("ReservationService/HoldOrder", `"order_id":"a-2","revision":1,"benefits":[{`+benefit+`}],`+held)
+	p.call("ReservationService/HoldOrder", `"order_id":"a-2","revision":1,"total_minor":1,"benefits":[{`+benefit+`}],`+held)
 	p.call("ReservationService/HoldCart", `"order_id":"a-cart","customer":"$ana","lines":[{"line_id":"a","price_minor":9}],
 		"discounts":[{"campaign":"SPRING","amount_minor":1}],`+held)
 	p.call("ReservationService/ExecuteBulk", `"order_ids":["a-3"],"attributes":{"customer":{"values":["$ana"]}},
 		"template":{"reserve":{"attributes":{"email":"`+anasMail+`"},`+benefit+`,`+held+`}}`)
 	p.call("ReservationService/Commit", `"order_id":"a-1","benefit_key":"b"`)
-	p.call("ReservationService/CommitOrder", `"order_id":"a-2"`)
+	p.call("ReservationService/CommitOrder", `"order_id":"a-2","revision":1,"amount_minor":0`)
 	p.call("ReservationService/ReleaseOrder", `"order_id":"a-cart"`)
 	p.call("ReservationService/Release", `"order_id":"a-3","benefit_key":"b"`)
 

@@ -17,7 +17,7 @@ func TestEraseCustomer(t *testing.T) {
 	shop, ctx := w.client(b.at, ""), t.Context()
 	b.fill(b.open(sale))
 	_, err := shop.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
-		OrderId: "o-1", Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour),
+		OrderId: "o-1", Revision: 1, TotalMinor: new(int64(2500)), Currency: "BRL", Ttl: durationpb.New(time.Hour),
 		Attributes: map[string]string{"customer": "c-1", "email": "zq9x@example.com"},
 		Benefits:   []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: "SAVE20", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 500}},
 	})
@@ -34,7 +34,7 @@ func TestEraseCustomer(t *testing.T) {
 	b.open("erasure?id=T-1").has(t, ">waiting<", "Order o-1 has an open hold")
 	b.open("customer").has(t, `href="erasure?id=T-1"`, "Order o-1 has an open hold")
 	b.open("customer?tenant=other").omits(t, "T-1")
-	_, err = shop.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o-1"})
+	_, err = shop.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o-1", Revision: 1, PaymentId: "p-1", AmountMinor: new(int64(2000))})
 	wantReason(t, "", err)
 	advance()
 	b.open("erasure?id=T-1").has(t, ">completed<", "Backups, logs")

@@ -150,9 +150,10 @@ func (w *world) populate(at string) {
 	ctx := context.Background()
 	ok := w.must
 	w.Must(storetest.Create("SPRING", 2, ledger.Policy{LateCommit: ledger.LateCase}), storetest.OnBudget(ledger.OpFund, "SPRING", "first payment", 100_000))
-	for i := range 5 {
+	for i := range 4 {
 		w.Must(storetest.Reserve("SPRING", fmt.Sprint("o-", i), 1250))
 	}
+	ok(c.HoldOrder(ctx, couponCart("o-4", 1250)))
 	w.Must(storetest.On(ledger.OpCommit, "o-1", "", 0), storetest.On(ledger.OpReverse, "o-1", "r-1", 250), storetest.On(ledger.OpRelease, "o-2", "", 0))
 	ok(c.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "acme", Currency: "CREDIT"}))
 	ok(c.Grant(ctx, &cofferv1.GrantRequest{Wallet: "acme", AmountMinor: 500, Currency: "CREDIT", IdempotencyKey: "allowance"}))

@@ -174,7 +174,7 @@ func TestNoDeadLinkWithoutAuthentication(t *testing.T) {
 	t.Parallel()
 	s, b := newTroubledTill(t)
 	wantReached(t, b.followLinks(""),
-		"collect", "collect-by", "return", "refund-order", "payout", "store-credit", "accept-difference", "repair-case", "unfreeze", "unfreeze-wallet",
+		"collect", "collect-by", "return", "release-order", "payout", "store-credit", "accept-difference", "repair-case", "unfreeze", "unfreeze-wallet",
 		"replace-card", "extend-card", "take-back", "goodwill", "erase-customer", "resume", "resume-limit", "resume-code", "undrain-region")
 
 	s.Clock.Advance(400 * 24 * time.Hour)

@@ -13,37 +13,42 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// payTwice pays both revisions of the order "twice". The first has a discount of 10.00.
-func (s *till) payTwice(first, second string, secondDiscount int64) {
+// payTwice pays both revisions of the order "twice". Each has a discount of 10.00.
+func (s *till) payTwice(first, second string) {
 	s.must(s.hold("twice", 1, "bo@example.com", discount("coupon", 1000)))
-	s.must(s.hold("twice", 2, "bo@example.com", discount("coupon", secondDiscount)))
+	s.must(s.hold("twice", 2, "bo@example.com", discount("coupon", 1000)))
 
 	s.pay("twice", first)
-	s.must(s.api.CommitOrder(context.Background(), &cofferv1.CommitOrderRequest{OrderId: "twice", Revision: 2, PaymentId: second, Paid: true}))
+	s.must(s.api.CommitOrder(context.Background(), &cofferv1.CommitOrderRequest{
+		OrderId: "twice", Revision: 2, PaymentId: second, AmountMinor: new(s.due[cart{"twice", 2}]), Paid: true,
+	}))
 }
 
-// paymentState returns the state that an order's page shows for a payment that is not registered.
+// paymentState returns the state that an order's receipt shows for a payment that is not registered.
 func (p *page) paymentState(id string) string {
-	_, row, _ := strings.Cut(p.body, "<tr><td>"+id+"<td>")
+	_, row, found := strings.Cut(p.body, `<tr><td>Payment <span class="dim">`+id+"</span>")
+	row, _, _ = strings.Cut(row, "<td")
+	if found && row == "" {
+		return "succeeded"
+	}
+
 	_, badge, _ := strings.Cut(row, ">")
 	state, _, _ := strings.Cut(badge, "<")
 	return state
 }
 
-func TestRefundedDuplicateSaysSo(t *testing.T) {
+func TestReversedDuplicateSaysSo(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 40)
 
 	for name, c := range map[string]struct {
 		kept, refunded string
 		keptIsFirst    bool
-		secondDiscount int64
 	}{
-		"the second":                {"pi_1", "pi_2", true, 1000},
-		"the first":                 {"pi_2", "pi_1", false, 1000},
-		"the first, which got more": {"pi_2", "pi_1", false, 800},
-		"a long ID":                 {"pi_1", long + "2", true, 1000},
-		"long IDs that begin alike": {long + "1", long + "2", true, 1000},
+		"the second":                {"pi_1", "pi_2", true},
+		"the first":                 {"pi_2", "pi_1", false},
+		"a long ID":                 {"pi_1", long + "2", true},
+		"long IDs that begin alike": {long + "1", long + "2", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -60,51 +65,34 @@ func TestRefundedDuplicateSaysSo(t *testing.T) {
 			}
 
 			if c.keptIsFirst {
-				s.payTwice(c.kept, c.refunded, c.secondDiscount)
+				s.payTwice(c.kept, c.refunded)
 			} else {
-				s.payTwice(c.refunded, c.kept, c.secondDiscount)
+				s.payTwice(c.refunded, c.kept)
 			}
 			expectStates("succeeded")
 
-			s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{
-				OrderId: "twice", RefundId: "re_1", PaymentId: c.refunded, Everything: true,
-			}))
+			s.reverse("twice", c.refunded)
 			p := expectStates("returned")
-			p.has(t, "Ship the revision of the payment that you kept.")
-			p.omits(t, "Do not ship", "Ship only")
+			p.has(t, ">paid<")
+			p.omits(t, "Do not ship")
 
-			s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "twice", RefundId: "re_1", Undo: true}))
-			expectStates("succeeded").omits(t, "that you kept")
+			s.must(s.api.ReversePayment(t.Context(), &cofferv1.ReversePaymentRequest{OrderId: "twice", ReversalId: "re_1", Undo: true}))
+			expectStates("succeeded").has(t, "Do not ship.", "90.00 BRL too much")
 		})
 	}
 }
 
-func TestPaidEditEndsTheBannerOfADuplicate(t *testing.T) {
+func TestTooManyReservationsAreListed(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
-	s.payTwice("pi_1", "pi_2", 1000)
-	s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "twice", RefundId: "re_1", PaymentId: "pi_2", Everything: true}))
-
-	s.must(s.hold("twice", 3, "bo@example.com", discount("coupon", 1200)))
-	s.must(s.api.CommitOrder(t.Context(), &cofferv1.CommitOrderRequest{OrderId: "twice", Revision: 3, PaymentId: "pi_3", Paid: true}))
-
-	p := b.open("order?id=twice")
-	p.has(t, ">paid<", ">returned<")
-	p.omits(t, `role="alert"`)
-}
-
-func TestOverfullOrderSaysWhetherToShip(t *testing.T) {
-	t.Parallel()
-	s, b := openTill(t)
-	s.must(s.hold("big", 1, "bo@example.com", discount("coupon", 100)))
-	for i := range order.MaxReservations {
+	for i := range order.MaxReservations + 1 {
 		s.must(s.api.Reserve(t.Context(), &cofferv1.ReserveRequest{
 			OrderId: "big", BenefitKey: fmt.Sprint("b", i), Budget: "AUTUMN", AmountMinor: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour),
 		}))
 	}
 
 	p := b.open("order?id=big")
-	p.has(t, "has too many benefits to be paid or refunded as a whole")
+	p.has(t, "has too many reservations to be committed or refunded as a whole")
 	p.omits(t, "Do not ship")
 
 	s.must(s.api.SubmitFacts(t.Context(), &cofferv1.NewFact{
@@ -118,17 +106,18 @@ func TestOverfullOrderSaysWhetherToShip(t *testing.T) {
 	b.open("order?id=big").omits(t, "Do not ship", ">needs review<")
 }
 
-func TestLinesOfAnUnspentBenefitAreNotPaid(t *testing.T) {
+func TestLinesOfAnUnspentReservationAreNotPaid(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
-	coupon := discount("coupon", 100)
-	coupon.Quote = &cofferv1.Quote{Lines: []*cofferv1.QuoteLine{{LineId: "hat", Quantity: 1, AmountMinor: 100}}}
-	s.must(s.hold("cart", 1, "bo@example.com", coupon))
+	s.must(s.api.Reserve(t.Context(), &cofferv1.ReserveRequest{
+		OrderId: "cart", BenefitKey: "coupon", Budget: "AUTUMN", AmountMinor: 100, Currency: "BRL", Ttl: durationpb.New(time.Hour),
+		Quote: &cofferv1.Quote{Lines: []*cofferv1.QuoteLine{{LineId: "hat", Quantity: 1, AmountMinor: 100}}},
+	}))
 
 	p := b.open("order?id=cart")
-	p.has(t, ">Quoted<")
-	p.omits(t, ">Paid<")
+	p.has(t, `"num">Quoted<`)
+	p.omits(t, `"num">Paid<`)
 
-	s.pay("cart", "pi_cart")
-	b.open("order?id=cart").has(t, ">Paid<")
+	s.must(s.api.Commit(t.Context(), &cofferv1.CommitRequest{OrderId: "cart", BenefitKey: "coupon"}))
+	b.open("order?id=cart").has(t, `"num">Paid<`)
 }

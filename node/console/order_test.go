@@ -20,12 +20,10 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
-// Fields of the refund form.
+// Fields of the return form.
 var (
-	sockUnits      = fmt.Sprintf("units_%x", "socks")
-	shoeUnits      = fmt.Sprintf("units_%x", "shoes")
-	cardAmount     = fmt.Sprintf("amount_%x", "card")
-	shippingAmount = fmt.Sprintf("amount_%x", "shipping")
+	sockUnits = fmt.Sprintf("units_%x", "socks")
+	shoeUnits = fmt.Sprintf("units_%x", "shoes")
 )
 
 // till is a checkout with the campaign AUTUMN and the wallet card-1.
@@ -33,11 +31,18 @@ type till struct {
 	*world
 	api *client.Client
 	at  string
+	// due is what each cart of hold leaves to pay.
+	due map[cart]int64
+}
+
+type cart struct {
+	order    string
+	revision uint64
 }
 
 // newTill creates the paid order "basket", and the order "short", whose gift card was spent before its payment arrived.
 func newTill(w *world, at string) *till {
-	s, ctx := &till{w, w.client(at, "operator"), at}, context.Background()
+	s, ctx := &till{w, w.client(at, "operator"), at, map[cart]int64{}}, context.Background()
 	w.must(s.api.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: "AUTUMN", Currency: "BRL", DisplayName: "Back to school"}))
 	w.must(s.api.FundBudget(ctx, &cofferv1.FundBudgetRequest{Budget: "AUTUMN", AmountMinor: 10_000, Currency: "BRL", IdempotencyKey: "a"}))
 	w.must(s.api.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "card-1", Currency: "BRL"}))
@@ -81,18 +86,42 @@ func discount(key string, amount int64) *cofferv1.CartBenefit {
 	return &cofferv1.CartBenefit{BenefitKey: key, Budget: "AUTUMN", AmountMinor: amount}
 }
 
+// hold holds two socks for 40.00 and a hat for 60.00.
 func (s *till) hold(order string, revision uint64, email string, benefits ...*cofferv1.CartBenefit) (*cofferv1.Order, error) {
-	return s.api.HoldOrder(context.Background(), &cofferv1.HoldOrderRequest{
+	held, err := s.api.HoldOrder(context.Background(), &cofferv1.HoldOrderRequest{
 		OrderId: order, Revision: revision, Currency: "BRL", Ttl: durationpb.New(time.Hour), Benefits: benefits,
 		Attributes: map[string]string{"email": email},
+		Lines: []*cofferv1.PricedLine{
+			{LineId: "socks", Quantity: 2, PriceMinor: new(int64(4000))}, {LineId: "hat", PriceMinor: new(int64(6000))},
+		},
 	})
+	s.due[cart{order, revision}] = held.GetDueMinor()
+	return held, err
 }
 
-func (s *till) pay(order, payment string) {
-	s.must(s.api.CommitOrder(context.Background(), &cofferv1.CommitOrderRequest{OrderId: order, Revision: 1, PaymentId: payment, Paid: true}))
+// pay pays what the first revision of hold had due.
+func (s *till) pay(order, payment string) { s.payTotal(order, payment, s.due[cart{order, 1}]) }
+
+// addScarf holds a second revision that adds a scarf of 20.00.
+func (s *till) addScarf(order string) {
+	s.must(s.api.HoldOrder(context.Background(), &cofferv1.HoldOrderRequest{
+		OrderId: order, Revision: 2, Currency: "BRL", Ttl: durationpb.New(time.Hour), Benefits: []*cofferv1.CartBenefit{discount("coupon", 200)},
+		Lines: []*cofferv1.PricedLine{
+			{LineId: "socks", Quantity: 2, PriceMinor: new(int64(4000))},
+			{LineId: "hat", PriceMinor: new(int64(6000))},
+			{LineId: "scarf", PriceMinor: new(int64(2000))},
+		},
+	}))
 }
 
-// payTotal is like pay for an order with a total.
+// reverse reports that all of a payment has gone back.
+func (s *till) reverse(order, payment string) {
+	s.must(s.api.ReversePayment(context.Background(), &cofferv1.ReversePaymentRequest{
+		OrderId: order, ReversalId: "re_1", PaymentId: payment, Wallets: cofferv1.ReversalWallets_REVERSAL_WALLETS_RETURN,
+	}))
+}
+
+// payTotal pays an amount for the first revision.
 func (s *till) payTotal(order, payment string, amount int64) {
 	commit := &cofferv1.CommitOrderRequest{OrderId: order, Revision: 1, PaymentId: payment, AmountMinor: &amount, Paid: true}
 	s.must(s.api.CommitOrder(context.Background(), commit))
@@ -131,22 +160,22 @@ func (b *browser) edit(p *page) *page {
 func TestOrderSaysWhetherToShip(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
-	b.open("order?id=short").has(t, "Do not ship.", `50.00 BRL of "card" could not be spent.`, ">needs review<", "pi_short")
+	b.open("order?id=short").has(t, "Do not ship.", `50.00 BRL of "card" could not be spent.`, ">underpaid<", "pi_short")
 
 	p := b.open("order?id=basket")
-	p.has(t, ">paid<", "<h2>Payments</h2>", `href="refund-order?id=basket"`)
+	p.has(t, ">paid<", "pi_basket", `href="return?id=basket"`)
 	p.omits(t, "Do not ship")
 
 	s.pay("basket", "pi_again")
-	b.open("order?id=basket").has(t, "Do not ship.", "pi_again", "refund one of them")
+	b.open("order?id=basket").has(t, "Do not ship.", "pi_again", "35.00 BRL too much")
 
 	s.must(s.hold("edited", 1, "bo@example.com", discount("coupon", 100)))
 	p = b.open("order?id=edited")
 	p.has(t, ">not paid<")
-	p.omits(t, "refund-order")
+	p.omits(t, "return?id=")
 
 	s.pay("edited", "pi_edited")
-	s.must(s.hold("edited", 2, "bo@example.com", discount("coupon", 200)))
+	s.addScarf("edited")
 	b.open("order?id=edited").has(t, "Ship only revision 1.")
 }
 
@@ -154,7 +183,7 @@ func TestBannerAwaitsThePaidRevision(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
 	s.must(s.hold("early", 1, "bo@example.com", discount("coupon", 100)))
-	s.must(s.api.CommitOrder(t.Context(), &cofferv1.CommitOrderRequest{OrderId: "early", Revision: 2, PaymentId: "pi_early", Paid: true}))
+	s.must(s.api.CommitOrder(t.Context(), &cofferv1.CommitOrderRequest{OrderId: "early", Revision: 2, PaymentId: "pi_early", AmountMinor: new(int64(9800)), Paid: true}))
 	b.open("order?id=early").has(t, "Do not ship.", "is for revision 2, which has not arrived yet", ">needs review<")
 
 	s.must(s.hold("early", 2, "bo@example.com", discount("coupon", 200)))
@@ -168,13 +197,13 @@ func TestBannerGoesWithItsCause(t *testing.T) {
 	s, b := openTill(t)
 	s.must(s.api.Grant(t.Context(), &cofferv1.GrantRequest{Wallet: "card-1", AmountMinor: 5000, Currency: "BRL", IdempotencyKey: "more"}))
 	operator := s.as(t, "operator")
-	operator.fill(operator.open("reclaim?id=short&benefit=card&attempt=1"), "reason", "topped up").has(t, ">paid<")
-	b.open("order?id=short").omits(t, "Do not ship")
+	operator.perform("order?id=short", "repair-case")
+	p := b.open("order?id=short")
+	p.has(t, ">paid<")
+	p.omits(t, "Do not ship")
 
 	s, b = openTill(t)
-	s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{
-		OrderId: "short", RefundId: "re_1", PaymentId: "pi_short", Everything: true,
-	}))
+	s.reverse("short", "pi_short")
 	b.open("order?id=short").omits(t, "Do not ship", ">paid<")
 }
 
@@ -192,38 +221,8 @@ func TestArchivedOrderSaysSo(t *testing.T) {
 	b := newBrowser(t, s.at)
 	p := b.open("search?q=old")
 	p.has(t, ">paid<", "This order is archived", "pi_old")
-	p.omits(t, "refund-order")
-	b.open("search?q=pi_old").has(t, "Archived orders are found only by")
-}
-
-func TestOrderIsRefundedByLine(t *testing.T) {
-	t.Parallel()
-	s, b := openTill(t)
-	preview := func(values ...string) *page {
-		return b.send("show?view=refund-order", append(values, "id", "basket", "reason", "too small")...)
-	}
-
-	preview().has(t, "Either enter units or amounts")
-	preview(sockUnits, "1", "extent", "Everything").has(t, "Either enter units or amounts")
-	preview(sockUnits, "-1").has(t, "allowed: 0 to 2")
-	preview(sockUnits, "3").has(t, `role="alert"`, ">Preview<")
-
-	p := preview(sockUnits, "2", shippingAmount, "1.50")
-	p.has(t, "Refund of card", "20.00 BRL", "Refund of coupon", "4.00 BRL", "Refund of shipping", "1.50 BRL")
-	s.wantRefunded("card-1", 0)
-
-	for range 2 {
-		b.fill(p).has(t, "The refund was recorded.", ">partly refunded<", "<h2>Refunds</h2>", "too small (support)")
-	}
-	s.wantRefunded("card-1", 2000)
-	s.wantRefunded("AUTUMN", 550)
-
-	p = b.open("refund-order?id=basket")
-	p.omits(t, "Units of socks")
-	b.fill(p, "extent", "Everything", "reason", "cancelled").omits(t, "refund-order?")
-	s.wantRefunded("card-1", 5000)
-	s.wantRefunded("AUTUMN", 1500)
-	s.Audit()
+	p.omits(t, "return?id=")
+	b.open("search?q=pi_other").has(t, "Archived orders are found only by")
 }
 
 func TestOrderRefundWaitsForApproval(t *testing.T) {
@@ -232,7 +231,7 @@ func TestOrderRefundWaitsForApproval(t *testing.T) {
 	policy := approval.Policy{Tenant: tenant, Rules: []approval.Rule{{Op: ledger.OpReverse, Above: 100}}}
 	s.must(s.Approvals.SetPolicy(t.Context(), policy, ledger.Caller{Person: "ana"}))
 
-	p := b.send("show?view=refund-order", "id", "basket", sockUnits, "1", "reason", "torn")
+	p := b.send("show?view=return", "id", "basket", sockUnits, "1", "reason", "torn")
 	p.has(t, "This will wait for 1 approval.", "10.00 BRL")
 	request := b.fill(p).url.Query().Get("id")
 	s.wantRefunded("card-1", 0)
@@ -245,7 +244,7 @@ func TestOrderRefundWaitsForApproval(t *testing.T) {
 func TestReasonStaysOutOfURLs(t *testing.T) {
 	t.Parallel()
 	_, b := openTill(t)
-	preview := b.send("show?view=refund-order", "id", "basket", sockUnits, "1", "reason", "zq9x")
+	preview := b.send("show?view=return", "id", "basket", sockUnits, "1", "reason", "zq9x")
 	form := b.edit(preview)
 	form.has(t, `name="reason" value="zq9x" type="text"`, ">Preview<")
 
@@ -287,7 +286,7 @@ func TestSearchFindsPaymentsAndCampaigns(t *testing.T) {
 func TestSearchFindsAnAddressInAnyCase(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
-	_, err := s.hold("refused", 1, "ana@EXAMPLE.com", discount("coupon", 99_000))
+	_, err := s.hold("refused", 1, "ana@EXAMPLE.com", discount("coupon", 9_900))
 	wantReason(t, ledger.InsufficientBudget, err)
 	_, err = s.hold("badcode", 1, "ana@EXAMPLE.com", &cofferv1.CartBenefit{BenefitKey: "c", Code: "NOPE", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 1})
 	wantReason(t, ledger.CodeRefused, err)
@@ -307,7 +306,7 @@ func TestErasureReachesTheAddressOfARefusedOrder(t *testing.T) {
 		w := newWorld(t)
 		b := newBrowser(t, serve(t, w.node(t)))
 		_, err := w.client(b.at, "").HoldOrder(t.Context(), &cofferv1.HoldOrderRequest{
-			OrderId: "o-1", Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour),
+			OrderId: "o-1", Revision: 1, TotalMinor: new(int64(5000)), Currency: "BRL", Ttl: durationpb.New(time.Hour),
 			Attributes: map[string]string{"customer": "c-1", "email": "Zq9x@example.com"},
 			Benefits:   []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: "NOPE", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 500}},
 		})
@@ -334,22 +333,11 @@ func TestRefundedOrderIsNotToBeShipped(t *testing.T) {
 	s, b := openTill(t)
 	s.must(s.hold("edited", 1, "bo@example.com", discount("coupon", 100)))
 	s.pay("edited", "pi_edited")
-	s.must(s.hold("edited", 2, "bo@example.com", discount("coupon", 200)))
+	s.addScarf("edited")
 
-	p := b.fill(b.open("refund-order?id=edited"), "extent", "Everything", "reason", "cancelled")
-	p.has(t, ">refunded<")
+	p := b.fill(b.open("return?id=edited"), "extent", "Everything, with shipping", "reason", "cancelled")
+	p.has(t, ">refund due<")
 	p.omits(t, "Ship only")
-}
-
-func TestRefundFormWarnsOfRefundingTwice(t *testing.T) {
-	t.Parallel()
-	s, b := openTill(t)
-	p := b.open("refund-order?id=basket")
-	p.has(t, "would come back twice")
-	p.omits(t, "duplicate payment")
-
-	s.pay("basket", "pi_again")
-	b.open("refund-order?id=basket").has(t, "Do not use this form for a duplicate payment")
 }
 
 func TestSearchFindsAnAddressWithAnEqualsSign(t *testing.T) {

@@ -7,8 +7,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -55,8 +53,6 @@ func TestPartialCaptureIsNotCollectedAgain(t *testing.T) {
 func TestOrderShowsTotalDueAndVerdict(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
-	b.open("order?id=basket").omits(t, "<dt>Total", "<dt>Due")
-
 	s.holdPriced(1, 8000)
 	b.open(pricedPage).has(t, ">not paid<", subtotal("80.00"), "Due</dt><dd>30.00")
 
@@ -124,42 +120,6 @@ func TestOutdatedFormAcceptsNoOtherDifference(t *testing.T) {
 	b.open(pricedPage).has(t, "20.10 BRL too little")
 }
 
-func TestRefundFormTakesThePaymentsAmount(t *testing.T) {
-	t.Parallel()
-	s, b := openTill(t)
-	b.open("refund-order?id=basket").omits(t, "payment_amount")
-	s.holdPriced(1, 8000)
-	s.payPriced("pi_1", 3000)
-
-	preview := func(values ...string) *page {
-		return b.send("show?view=refund-order", append(values, "id", "priced", "payment", "pi_1", "reason", "scratched")...)
-	}
-	preview("payment_amount", "7.00", "extent", "Everything").has(t, "Either enter units or amounts")
-	preview("payment_amount", "30.01").has(t, `role="alert"`, ">Preview<")
-	preview("payment_amount", "7.00", cardAmount, "50.01").has(t, `role="alert"`, ">Preview<")
-
-	p := preview("payment_amount", "20.00", cardAmount, "3.00")
-	p.has(t, "Refund of payment pi_1", "20.00 BRL", "Refund of card")
-	for range 2 {
-		b.fill(p).has(t, "The refund was recorded.", subtotal("57.00"), "Ready to ship.")
-	}
-	s.wantRefunded("card-1", 300)
-}
-
-func TestRefundOfAPaymentWaitsForApproval(t *testing.T) {
-	t.Parallel()
-	s, b := openTill(t)
-	s.holdPriced(1, 8000)
-	s.payPriced("pi_1", 3000)
-	policy := approval.Policy{Tenant: tenant, Rules: []approval.Rule{{Op: ledger.OpReverse, Above: 100}}}
-	s.must(s.Approvals.SetPolicy(t.Context(), policy, ledger.Caller{Person: "ana"}))
-
-	p := b.send("show?view=refund-order", "id", "priced", "payment", "pi_1", "payment_amount", "2.00", cardAmount, "3.00", "reason", "torn")
-	p.has(t, "This will wait for 1 approval.")
-	b.fill(p).has(t, ">waiting<")
-	s.wantRefunded("card-1", 0)
-}
-
 func TestOrderWithoutBenefitsHasAVerdict(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
@@ -167,17 +127,10 @@ func TestOrderWithoutBenefitsHasAVerdict(t *testing.T) {
 		OrderId: "priced", Revision: 1, TotalMinor: new(int64(3000)), Currency: "BRL", Ttl: durationpb.New(time.Hour),
 	}))
 	s.payPriced("pi_1", 3000)
-	b.send("search", "q", "priced").has(t, "Ready to ship.", "refund-order?")
-	b.open("refund-order?id=priced").has(t, "Amount of the payment")
+	b.send("search", "q", "priced").has(t, "Ready to ship.", "return?id=priced")
 
 	s.reversePriced("dispute", "pi_1", 1000)
 	b.open(pricedPage).has(t, ">underpaid<", ">Order underpaid</a>")
-}
-
-func TestRefundPreviewNamesWhatItLeavesOut(t *testing.T) {
-	t.Parallel()
-	_, b := openTill(t)
-	b.send("show?view=refund-order", "id", "basket", sockUnits, "1", "reason", "torn").has(t, "Note: ", "no quote")
 }
 
 func TestOrderHasAdvice(t *testing.T) {
@@ -186,10 +139,6 @@ func TestOrderHasAdvice(t *testing.T) {
 	s := newTill(w, serve(t, w.node(t)))
 	b := newBrowser(t, s.at)
 
-	b.open("order?id=short").has(t, "Do not ship.", ">needs review<")
-	b.open("order?id=basket").has(t, ">paid<", "<td>pi_basket<td>")
-
-	s.payTwice("pi_1", "pi_2", 1000)
-	s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "twice", RefundId: "re_1", PaymentId: "pi_1", Everything: true}))
-	b.open("order?id=twice").has(t, "that you kept", ">returned<")
+	b.open("order?id=short").has(t, "Do not ship.", ">underpaid<")
+	b.open("order?id=basket").has(t, ">paid<", "Ready to ship.")
 }

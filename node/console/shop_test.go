@@ -78,3 +78,11 @@ func (w *world) populateCodes(c *client.Client) {
 		}
 	}
 }
+
+// couponCart returns a cart of 100.00 with a discount from SPRING.
+func couponCart(order string, discount int64) *cofferv1.HoldOrderRequest {
+	return &cofferv1.HoldOrderRequest{
+		OrderId: order, Revision: 1, TotalMinor: new(int64(10_000)), Currency: "BRL", Ttl: durationpb.New(time.Hour),
+		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Budget: "SPRING", AmountMinor: discount}},
+	}
+}

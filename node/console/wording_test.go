@@ -87,7 +87,7 @@ func TestOrderHistory(t *testing.T) {
 	b.open("order?id=o-1").has(t, ">20.00 held<", ">750 held<")
 
 	_, err := shop.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
-		OrderId: "o-2", Revision: 1, Currency: "BRL", Ttl: hour, Attributes: map[string]string{"customer": "c-1"},
+		OrderId: "o-2", Revision: 1, TotalMinor: new(int64(2500)), Currency: "BRL", Ttl: hour, Attributes: map[string]string{"customer": "c-1"},
 		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: "SAVE20", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 500}},
 	})
 	wantReason(t, ledger.LimitReachedCode, err)
@@ -178,19 +178,25 @@ func TestWalletsAreNotCalledBudgets(t *testing.T) {
 		return shop.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
 			OrderId: order, Revision: revision, Currency: "BRL", Ttl: durationpb.New(time.Hour),
 			Attributes: map[string]string{"customer": "c"}, Benefits: benefits,
+			Lines: []*cofferv1.PricedLine{{LineId: "hat", PriceMinor: new(int64(900))}},
 		})
 	}
 	quote := &cofferv1.Quote{Lines: []*cofferv1.QuoteLine{{LineId: "hat", Quantity: 1, AmountMinor: 500}}}
-	card := &cofferv1.CartBenefit{BenefitKey: "gift", Code: code, CodeType: cofferv1.CodeType_CODE_TYPE_GIFT_CARD, AmountMinor: 500, Quote: quote}
+	card := &cofferv1.CartBenefit{BenefitKey: "gift", Code: code, CodeType: cofferv1.CodeType_CODE_TYPE_GIFT_CARD, AmountMinor: 500}
 	credit := &cofferv1.CartBenefit{BenefitKey: "credit", Wallet: "credit", AmountMinor: 100}
 
 	w.must(hold("o-1", 1, card, credit))
 	w.must(hold("o-1", 2, card))
-	w.must(shop.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o-1"}))
+	w.must(shop.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o-1", Revision: 2, PaymentId: "p", AmountMinor: new(int64(400))}))
 	w.must(shop.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: "o-1", RefundId: "r", Everything: true}))
 
+	w.must(shop.Reserve(ctx, &cofferv1.ReserveRequest{
+		OrderId: "o-3", BenefitKey: "gift", Wallet: "card", AmountMinor: 500, Currency: "BRL", Ttl: durationpb.New(time.Hour), Quote: quote,
+	}))
+	b.open("order?id=o-3").has(t, `<td class="optional dim">card`)
+
 	p := b.open("order?id=o-1")
-	p.has(t, "returned to the wallet", "to the gift card", `<td class="optional dim">card`)
+	p.has(t, "returned to the wallet", "to the gift card")
 	p.has(t, "of gift card card", "of wallet credit")
 	p.lacks(t, "the budget", "of budget")
 
