@@ -54,13 +54,12 @@ async function paid(options: Parameters<typeof paying>[0] = {}): Promise<Shopper
   return ann;
 }
 
-/** Holds the order as release 0.6.0 does: with a total, and without lines. */
-async function holdWithoutLines(ann: Shopper) {
+/** Holds the order with a total alone. */
+async function holdTotal(ann: Shopper) {
   const { order, lastRevision } = await ann.recorded();
   const cart = { orderId: order!.orderId, revision: lastRevision + 1n };
   const benefits = order!.benefits.map(asHeld);
   await shop.dev.coffer.reservations.holdOrder({ ...cart, benefits, totalMinor: 7699n, currency: "USD", ttl: { seconds: 900n } });
-  return cart;
 }
 
 async function cancelShoes(ann: Shopper): Promise<void> {
@@ -267,10 +266,11 @@ test("Coffer is cut off at each call of a return and its payout", async () => {
   });
 });
 
-test("an order that release 0.6.0 has sold is modified and refunded, also from the backlog", async () => {
+test("an order whose payments release 0.7.0 has sent as one is modified and refunded, also from the backlog", async () => {
   const ann = await paying({ gift: 2000n });
   const { reservations } = shop.dev.coffer;
-  await reservations.commitOrder({ ...(await holdWithoutLines(ann)), paymentId: "vendure", amountMinor: 4979n });
+  const { order } = await ann.recorded();
+  await reservations.commitOrder({ orderId: order!.orderId, revision: order!.revision, paymentId: "vendure", amountMinor: 4979n });
   await link.losing(/./, () => ann.payByBank());
   await recover();
 
@@ -288,12 +288,12 @@ test("an order that release 0.6.0 has sold is modified and refunded, also from t
   await recover();
   await ann.expect("PaymentSettled", { discount: 1200, gift: 1500, bank: 9800 });
   assert.deepEqual(await paymentsOf(ann), ["vendure 9800"]);
-  assert.deepEqual(await linesOf(ann), []);
+  assert.deepEqual(await linesOf(ann), ["shipping for 500", "2 for 12000"]);
 });
 
-test("an order that release 0.6.0 has only held gets its lines from the backlog's commit", async () => {
+test("an order that is held with a total alone gets its lines from the backlog's commit", async () => {
   const ann = await paying();
-  await holdWithoutLines(ann);
+  await holdTotal(ann);
   await link.losing(/./, () => ann.payByBank());
   await recover();
 
