@@ -1,7 +1,6 @@
 package blackbox
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -50,9 +49,9 @@ func TestApprovals(t *testing.T) {
 
 // S34: a refund requires approval whether it is entered by hand or imported from a statement. "coffer import" only
 // reserves and commits.
-func TestTypedAndImportedRefundsNeedApproval(t *testing.T) {
+func TestTypedAndReportedRefundsNeedApproval(t *testing.T) {
 	t.Parallel()
-	tokens, statement := filepath.Join(t.TempDir(), "tokens.yaml"), filepath.Join(t.TempDir(), "march.csv")
+	tokens := filepath.Join(t.TempDir(), "tokens.yaml")
 	ana := newToken(t, tokens, "ana", "shop", "operator")
 	newToken(t, tokens, "ben", "shop", "approver")
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_TOKENS=" + tokens})
@@ -66,14 +65,10 @@ func TestTypedAndImportedRefundsNeedApproval(t *testing.T) {
 	run("order commit o-1 coupon")
 	s.mayNot(t, ana, "APPROVAL_REQUIRED", "order", "refund", "o-1", "coupon", "--refund", "r-1", "--amount", "100.01")
 
-	run("payment start p-1 --order o-1 --amount 500.00 --currency BRL --channel bank")
-	run("payment report p-1 --result succeeded")
-	run("payment refund p-1 --refund r-2 --amount 400.00 --benefit coupon=20000")
-	if err := os.WriteFile(statement, []byte(recent("P,R,A,C,D\np-1,r-2,-400.00,BRL,2026-03-02\n")), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	run("statement import --channel bank --column payment=P --column refund=R --column amount=A --column currency=C --column date=D", statement)
+	run("order hold o-2 --revision 1 --total 700.00 --benefit coupon,budget=SPRING,amount=200.00")
+	run("order commit o-2 --revision 1 --payment p-1 --payment-amount 500.00")
+	run("fact submit bank e-1 payment-reversed o-2 --reference r-2 --payment p-1 --wallets return")
 	contains(t, run("fact list --state pending --json"), "APPROVAL_REQUIRED")
 	contains(t, run("approval list"), "100.01 BRL", "200.00 BRL")
-	contains(t, run("campaign get SPRING --json"), `"available_minor":"75000"`, `"committed_minor":"25000"`)
+	contains(t, run("campaign get SPRING --json"), `"available_minor":"55000"`, `"committed_minor":"45000"`)
 }

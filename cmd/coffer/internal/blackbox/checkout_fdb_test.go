@@ -60,9 +60,10 @@ func TestCheckoutOnAFarCluster(t *testing.T) {
 			check := trips(c.CheckCode(ctx, &cofferv1.CheckCodeRequest{Code: code, OrderId: id, Attributes: customer}))
 			hold := trips(c.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
 				OrderId: id, Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Minute), Attributes: customer,
-				Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: shared, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 1}, second},
+				TotalMinor: new(int64(1000)),
+				Benefits:   []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: shared, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 1}, second},
 			}))
-			commit := trips(c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: id, Revision: 1, PaymentId: id}))
+			commit := trips(c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: id, Revision: 1, PaymentId: id, AmountMinor: new(999 - second.GetAmountMinor())}))
 			t.Logf("%s: check %.1f, hold %.1f, commit %.1f", id, check, hold, commit)
 		}
 	}

@@ -61,7 +61,7 @@ func TestBashCompletion(t *testing.T) {
 func TestCompletionLines(t *testing.T) {
 	t.Parallel()
 	for shell, want := range map[string]string{
-		"bash": "release\n", "zsh": "release:Release all holds of an order, or one.\n", "fish": "release\tRelease all holds of an order, or one.\n",
+		"bash": "release\n", "zsh": "release:Release all holds of an order, or one reservation.\n", "fish": "release\tRelease all holds of an order, or one reservation.\n",
 	} {
 		if got := must(t, "completion", shell, "--", "order", "rel"); got != want {
 			t.Errorf("%s: got %q, want %q", shell, got, want)

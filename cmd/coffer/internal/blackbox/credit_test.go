@@ -119,14 +119,14 @@ func TestStatementShowsAttributesAndTotals(t *testing.T) {
 	s.runLine(t, "wallet create acme --currency CREDIT")
 	s.runLine(t, "wallet grant acme --amount 30 --key trial --free")
 	s.runLine(t, "wallet grant acme --amount 500 --key pack --priority 1")
-	s.runLine(t, "order hold o-1 --revision 1 --benefit credit,wallet=acme,amount=50 --attribute model=large")
-	s.runLine(t, "order commit o-1 --revision 1")
+	s.runLine(t, "order reserve o-1 credit --wallet acme --amount 50 --attribute model=large")
+	s.runLine(t, "order commit o-1 credit")
 	for _, id := range "abcdefghijkl" {
 		s.runLine(t, "charge create "+string(id)+" --wallet acme --amount 2 --attribute model=small")
 	}
 	s.runLine(t, "charge create plain --wallet acme --amount 7")
 	s.runLine(t, "charge hold running --wallet acme --amount 9 --attribute model=large")
-	s.runLine(t, "order refund o-1 --refund r-1 --benefit credit=5")
+	s.runLine(t, "order refund o-1 credit --refund r-1 --amount 5")
 
 	words := func(line string) string { return strings.Join(strings.Fields(s.runLine(t, line)), " ") }
 	contains(t, words("wallet statement acme"), "trial -30, pack -20 model=large", "pack 5 model=large", "pack -2 model=small")

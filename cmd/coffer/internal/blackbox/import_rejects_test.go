@@ -91,7 +91,7 @@ func TestImportTotalsWhatItCommitted(t *testing.T) {
 	s.cli(t, "campaign", "fund", "B", "--amount", "10.00")
 	file := csvFile(t, "order_id,benefit_key,amount_minor,currency\no1,b,600,BRL\n")
 	s.cli(t, "import", file, "--budget", "B")
-	s.cli(t, "order", "hold", "o1", "--revision", "1", "--benefit", "b,budget=B,amount=4.00")
+	s.cli(t, "order", "commit", "o1", "b", "--amount", "2.00", "--partial", "--payment", "first")
 	for range 2 {
 		sum := decode[ingest.Summary](t, s.cli(t, "import", file, "--budget", "B", "--commit", "--json"))
 		if sum.Totals["BRL"] != 400 {

@@ -17,11 +17,13 @@ import (
 const (
 	inputBudget    = "campaign create B --currency EUR\ncampaign fund B --amount 1000\n"
 	inputCommitted = inputBudget + "order reserve o-1 c:S --budget B --amount 5.00\norder commit o-1 c:S\n"
-	inputStarted   = "payment start p-1 --order o-1 --amount 50.00 --currency EUR --channel psp\n"
-	inputUnknown   = inputStarted + "payment report p-1 --result unknown\n"
-	inputPaid      = inputStarted + "payment report p-1 --result succeeded\n"
-	inputYuan      = "payment start p-1 --order o-1 --amount 50.00 --currency CNY --channel psp\n"
-	inputTwo       = "payment channel set psp --statements --within 1m\n" + inputUnknown +
+	inputOrder     = inputBudget + "order hold o-1 --revision 1 --total 55.00 --benefit c:S,budget=B,amount=5.00\n" +
+		"order commit o-1 --revision 1 --payment p-1 --payment-amount 50.00\n"
+	inputStarted = "payment start p-1 --order o-1 --amount 50.00 --currency EUR --channel psp\n"
+	inputUnknown = inputStarted + "payment report p-1 --result unknown\n"
+	inputPaid    = inputStarted + "payment report p-1 --result succeeded\n"
+	inputYuan    = "payment start p-1 --order o-1 --amount 50.00 --currency CNY --channel psp\n"
+	inputTwo     = "payment channel set psp --statements --within 1m\n" + inputUnknown +
 		"payment start p-2 --order o-2 --amount 50.00 --currency EUR --channel psp\npayment report p-2 --result unknown\n"
 	inputImport  = "statement import FILE --channel psp"
 	inputColumns = inputImport + " --column payment=Reference --column amount=Amount --column currency=Currency --column date=Booked"
@@ -46,7 +48,7 @@ var inputCases = map[string]string{
 	"11": inputCommitted + `import FILE --budget B --commit => "committed":0,"replayed":1,`,
 	"13": inputBudget + "import FILE --budget B => \"reserved\":0, & \"rejected\":2, & --keep-ids\nimport FILE --budget B --keep-ids => \"reserved\":1,",
 	"14": inputBudget + "order reserve o-1 c:S --budget B --minor 0100 => \"amount_minor\":\"100\"\norder reserve o-2 c:S --budget B --minor 0x10 => --minor is \"0x10\"",
-	"15": inputCommitted + `reconcile --orders FILE --grace 0s => "REFUND_NOT_REVERSED":{"count":1,"minor":{"EUR":500}}`,
+	"15": inputOrder + `reconcile --orders FILE --grace 0s => "REFUND_NOT_REVERSED":{"count":1,"minor":{"EUR":500}}`,
 	"16": "reconcile --orders FILE => unknown states: \"TRADE_FINISHED\" (1)\nreconcile --orders FILE --open trade_finished => \"state TRADE_FINISHED\":1",
 	"17": `saga start FILE --id s-1 => \"deliver_on\":\"2026-03-04\",\"parcel\":12345678901234567890123,\"postcode\":\"01310\"`,
 	"19": inputBudget + "import FILE --budget B --rejects OUT => \"rejected\":1,\ncat OUT => '=1+1,'+c,0,EUR,'@SUM(1),2,\nimport OUT --budget B => \"order_id\":\"=1+1\",\"benefit_key\":\"+c\"",
@@ -62,7 +64,7 @@ var inputCases = map[string]string{
 	"31": inputUnknown + inputColumns + inputSettled + "\nstatement list psp => \"from_date\":\"2026-03-13\"",
 	"32": inputColumns + ` --dry-run => "came_minor":{"EUR":105000}`,
 	"34": inputUnknown + inputColumns + inputSettled + ` & "title row":1`,
-	"35": strings.ReplaceAll(inputCommitted, "o-1", "#1001") + `reconcile --orders FILE --grace 0s --layout shopify => "orders":1, & "differences":{}`,
+	"35": strings.ReplaceAll(inputOrder, "o-1", "#1001") + `reconcile --orders FILE --grace 0s --layout shopify => "orders":1, & "differences":{}`,
 	"36": inputBudget + `import FILE --budget B => "reserved":1, & "totals_minor":{"EUR":500}`,
 	"38": "serve --config FILE --print-config => retention: 12000h",
 	"39": "campaign list --token-file FILE => !contains no token",
@@ -162,10 +164,7 @@ func TestValuesMeanWhatWasWritten(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.script(t, "keys", "campaign create B --currency EUR\ncampaign fund B --minor 010000 => \"10000\" & warning: without --key\ncampaign fund B --minor 1 --key k => !warning\n"+
 		"wallet create w --currency EUR\nwallet grant w --minor 1 => warning: without --key")
-	s.script(t, "lines", inputCommitted+inputPaid+
-		"payment refund p-1 --refund r-1 --amount 10.00 --benefit c:S=3.00 => \"amount_minor\":\"300\" & !note\n"+
-		"payment refund p-1 --refund r-2 --amount 10.00 --benefit c:S=3 => \"amount_minor\":\"3\" & means 0.03 EUR & write c:S=3.00\n"+
-		"fact submit shop e-1 refund-succeeded o-1 --reference r --benefit c:S=1.00 => requires --currency")
+	s.script(t, "lines", "fact submit shop e-1 refund-succeeded o-1 --reference r --benefit c:S=1.00 => requires --currency")
 	s.script(t, "config", fmt.Sprintf("serve --print-config --config %s => page_rows: 10\nserve --print-config --config %s => expiry.page_rows is \"1.5\"",
 		csvFile(t, "expiry: {<<: {page_rows: 010}}\n"), csvFile(t, "expiry: {page_rows: 1.5}\n")))
 	s.script(t, "saga", inputBudget+"saga start "+csvFile(t, "name: n\ntimeout: 1d\nsteps:\n- {name: a, command: reserve, with: {benefit_key: b, budget: B, amount_minor: 5, currency: EUR, ttl: 2d}}\n")+

@@ -105,6 +105,7 @@ func (o *checkoutOrder) hold(revision uint64, amount int64) checkoutCall {
 	send := func(ctx context.Context, c *client.Client) (bool, error) {
 		res, err := c.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
 			OrderId: o.id, Revision: revision, Currency: "BRL", Ttl: durationpb.New(time.Hour), Attributes: o.attributes(),
+			TotalMinor: new(2 * amount),
 			Benefits: []*cofferv1.CartBenefit{
 				{BenefitKey: "code", Code: checkoutCode, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: amount},
 				{BenefitKey: "credit", Wallet: o.wallet, AmountMinor: amount},
@@ -116,7 +117,7 @@ func (o *checkoutOrder) hold(revision uint64, amount int64) checkoutCall {
 }
 
 func (o *checkoutOrder) commit(ctx context.Context, c *client.Client) (bool, error) {
-	res, err := c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: o.id, Revision: 2, PaymentId: o.id, Paid: true})
+	res, err := c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: o.id, Revision: 2, PaymentId: o.id, AmountMinor: new(int64), Paid: true})
 	return res.GetReplayed(), err
 }
 

@@ -65,10 +65,10 @@ func TestSuggestedCommandsQuoteTheCase(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--late-commit", "reject")
 	s.cli(t, "campaign", "fund", "SPRING", "--amount", "10.00", "--key", "f")
-	s.cli(t, "order", "hold", "o", "--revision", "1", "--benefit", "coupon,budget=SPRING,amount=5.00")
+	s.cli(t, "order", "hold", "o", "--revision", "1", "--total", "50.00", "--benefit", "coupon,budget=SPRING,amount=5.00")
 	s.cli(t, "order", "release", "o")
-	s.cli(t, "order", "commit", "o", "--paid", "--payment", "p", "--revision", "1")
-	id := regexp.MustCompile(`FACT_EXCEPTION/\$[^"]+`).FindString(s.cli(t, "case", "list", "--json"))
+	s.cli(t, "order", "commit", "o", "--paid", "--payment", "p", "--revision", "1", "--payment-amount", "45.00")
+	id := regexp.MustCompile(`UNDERPAID/\$[^"]+`).FindString(s.cli(t, "case", "list", "--json"))
 	_, out, hints := coffer(t, "case", "get", id, "--server", s.url)
 	contains(t, out+hints, "coffer case repair '"+id+"' --dry-run")
 }

@@ -45,46 +45,46 @@ func TestCodesNeedNoCurrency(t *testing.T) {
 	s.do("code create B ONCE-1234 --unique", "code create B SAVE", "code create YEN TOKYO", "code create EMPTY FREESHIP",
 		"wallet create card --currency BRL", "code create card GIFT-1234")
 
-	s.do("order hold moved --revision 1 --benefit c,code=ONCE-1234,type=coupon,amount=5")
+	s.do("order hold moved --revision 1 --total 200 --benefit c,code=ONCE-1234,type=coupon,amount=5")
 	for range 2 {
-		contains(t, s.do("order hold moved --revision 2 --benefit d,code=ONCE-1234,type=coupon,amount=6"), "6.00", "BRL")
+		contains(t, s.do("order hold moved --revision 2 --total 200 --benefit d,code=ONCE-1234,type=coupon,amount=6"), "6.00", "BRL")
 	}
-	contains(t, s.do("order hold moved --revision 3 --benefit d,code=TOKYO,type=coupon,amount=70 --benefit e,code=SAVE,type=coupon,amount=1.5"), " 70 ", "JPY", "1.50")
-	contains(t, s.do("order hold free --revision 1 --benefit s,code=FREESHIP,type=coupon,zero-cost"), "EMPTY")
+	contains(t, s.do("order hold moved --revision 3 --total 200 --currency BRL --benefit d,code=TOKYO,type=coupon,amount=70,currency=JPY --benefit e,code=SAVE,type=coupon,amount=1.5"), " 70 ", "JPY", "1.50")
+	contains(t, s.do("order hold free --revision 1 --total 200 --benefit s,code=FREESHIP,type=coupon,zero-cost"), "EMPTY")
 	s.do("order reserve free-2 s --type coupon --code FREESHIP --zero-cost")
-	s.refuses("order hold card --revision 1 --benefit gift,code=GIFT-1234,type=gift-card,amount=5", `benefit "gift": amount 5.00 BRL exceeds`)
+	s.refuses("order hold card --revision 1 --total 200 --benefit gift,code=GIFT-1234,type=gift-card,amount=5", `benefit "gift": amount 5.00 BRL exceeds`)
 
 	quote := filepath.Join(t.TempDir(), "quote.json")
 	if err := os.WriteFile(quote, []byte(`{"lines":[{"line_id":"a","quantity":1,"amount_minor":500}]}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	contains(t, s.do("order hold quoted --revision 1 --benefit c,code=SAVE,type=coupon,amount=5,quote="+quote), "5.00")
+	contains(t, s.do("order hold quoted --revision 1 --item a=200 --benefit c,code=SAVE,type=coupon,amount=5,quote="+quote), "5.00")
 	contains(t, s.do("order reserve quoted-2 c --type coupon --code SAVE --amount 5 --quote "+quote), "5.00")
-	s.refuses("order hold quoted-3 --revision 1 --benefit c,code=SAVE,type=coupon,amount=6,quote="+quote, "INVALID_ARGUMENT")
-	fails(t, exitUsage, "decimal", "order", "hold", "yen", "--revision", "1", "--benefit", "c,code=TOKYO,type=coupon,amount=1.5", "--server", s.url)
+	s.refuses("order hold quoted-3 --revision 1 --item a=200 --benefit c,code=SAVE,type=coupon,amount=6,quote="+quote, "INVALID_ARGUMENT")
+	fails(t, exitUsage, "decimal", "order", "hold", "yen", "--revision", "1", "--total", "200", "--benefit", "c,code=TOKYO,type=coupon,amount=1.5", "--server", s.url)
 
-	const late = "order hold late --revision 1 --benefit c,code=LATER,type=coupon,amount=5"
+	const late = "order hold late --revision 1 --total 200 --benefit c,code=LATER,type=coupon,amount=5"
 	s.refuses(late, "CODE_REFUSED")
 	s.do("code create B LATER")
 	s.refuses(late, "CODE_REFUSED")
 	s.refuses(late+",currency=BRL", "CODE_REFUSED")
-	s.refuses("order hold late --revision 1 --benefit c,code=SAVE,type=coupon,amount=5", "IDEMPOTENCY_CONFLICT")
-	s.do("order hold late --revision 2 --benefit c,code=LATER,type=coupon,amount=5")
+	s.refuses("order hold late --revision 1 --total 200 --benefit c,code=SAVE,type=coupon,amount=5", "IDEMPOTENCY_CONFLICT")
+	s.do("order hold late --revision 2 --total 200 --benefit c,code=LATER,type=coupon,amount=5")
 
-	s.do("order hold named --revision 1 --benefit c,budget=B,code=SAVE,type=coupon,amount=5", "order hold named-2 --revision 1 --benefit c,wallet=card,code=GIFT-1234,type=gift-card,zero-cost")
-	s.refuses("order hold named --revision 2 --benefit c,budget=B,code=TOKYO,type=coupon,amount=5", "CODE_REFUSED")
+	s.do("order hold named --revision 1 --total 200 --benefit c,budget=B,code=SAVE,type=coupon,amount=5", "order hold named-2 --revision 1 --total 200 --benefit c,wallet=card,code=GIFT-1234,type=gift-card,zero-cost")
+	s.refuses("order hold named --revision 2 --total 200 --benefit c,budget=B,code=TOKYO,type=coupon,amount=5", "CODE_REFUSED")
 	for i := range 16 {
-		s.do(fmt.Sprintf("order hold swaps --revision %d --benefit c,code=%s,type=coupon,amount=1", i+1, []string{"SAVE", "LATER"}[i%2]))
+		s.do(fmt.Sprintf("order hold swaps --revision %d --total 200 --benefit c,code=%s,type=coupon,amount=1", i+1, []string{"SAVE", "LATER"}[i%2]))
 	}
-	s.refuses("order hold swaps --revision 99 --benefit c,code=SAVE,type=coupon,amount=1", "OPERATION_LIMIT")
+	s.refuses("order hold swaps --revision 99 --total 200 --benefit c,code=SAVE,type=coupon,amount=1", "OPERATION_LIMIT")
 }
 
 func TestRefusalsAreExplainedAtOnce(t *testing.T) {
 	t.Parallel()
 	s := newCodeShop(t)
-	s.do("code create B USED-1234 --unique", "order hold first --revision 1 --benefit c,code=USED-1234,type=coupon,amount=8")
+	s.do("code create B USED-1234 --unique", "order hold first --revision 1 --total 200 --benefit c,code=USED-1234,type=coupon,amount=8")
 
-	s.refuses("order hold cart --revision 1 --benefit c,code=USED-1234,type=coupon,amount=5 --benefit d,budget=YEN,amount=2000 --benefit e,budget=EMPTY,amount=3",
+	s.refuses("order hold cart --revision 1 --total 200 --currency BRL --benefit c,code=USED-1234,type=coupon,amount=5 --benefit d,budget=YEN,amount=2000,currency=JPY --benefit e,budget=EMPTY,amount=3",
 		"amount 2,000 JPY exceeds")
 	contains(t, s.do("order explain cart"), "1234 has no uses left", "amount 2,000 JPY exceeds", "amount 3.00 BRL exceeds")
 	contains(t, s.do("order explain cart --benefit c"), "revision 1 remains rejected", "has no uses left")
@@ -95,7 +95,7 @@ func TestRefusalsAreExplainedAtOnce(t *testing.T) {
 		}
 	}
 
-	s.refuses("order hold first --revision 2 --benefit c,code=USED-1234,type=coupon,amount=120", "amount 112.00 BRL is the increase, which exceeds")
-	s.do("order commit first")
-	s.refuses("order hold first --revision 3 --benefit c,code=USED-1234,type=coupon,amount=5", "amount 5.00 BRL is less than the committed amount (allowed: at least 8.00 BRL)")
+	s.refuses("order hold first --revision 2 --total 200 --benefit c,code=USED-1234,type=coupon,amount=120", "amount 112.00 BRL is the increase, which exceeds")
+	s.do("order commit first --revision 1 --payment p --payment-amount 192")
+	s.refuses("order hold first --revision 3 --total 200 --benefit c,code=USED-1234,type=coupon,amount=5", "amount 5.00 BRL is less than the committed amount (allowed: at least 8.00 BRL)")
 }

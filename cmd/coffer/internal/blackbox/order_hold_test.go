@@ -40,7 +40,7 @@ func TestGiftCardsShareATotal(t *testing.T) {
 		run("wallet grant " + card + " --amount 50 --key " + card)
 		run("code create " + card + " GIFT-CARD-" + card)
 	}
-	const cards = " --benefit a,code=GIFT-CARD-A,type=gift-card,up-to=70 --benefit b,code=GIFT-CARD-B,type=gift-card,up-to=70"
+	const cards = " --total 100 --benefit a,code=GIFT-CARD-A,type=gift-card,up-to=70 --benefit b,code=GIFT-CARD-B,type=gift-card,up-to=70"
 	contains(t, run("order hold o --revision 1 --up-to-total 40.5"+cards), "40.50")
 	contains(t, run("order hold o --revision 1 --up-to-total 40.5"+cards), "already done")
 	contains(t, run("order hold o --revision 2 --up-to-total 70"+cards), "50.00", "20.00")

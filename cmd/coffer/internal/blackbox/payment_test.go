@@ -27,10 +27,10 @@ func TestPaymentsByCommand(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
 	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100.00", "--key", "f1")
-	s.cli(t, "order", "reserve", "o-1", "coupon", "--budget", "SPRING", "--amount", "10.00")
+	s.cli(t, words("order hold o-1 --revision 1 --item socks=109.90/10 --benefit coupon,budget=SPRING,amount=10.00")...)
 	contains(t, s.cli(t, "payment", "channel", "set", "acme", "--idempotent", "--url", "http://"+nowhere()+"/ask", "--ladder", "1h,2h", "--not-paid-after", "1s"), "secret whsec_", "1h, 2h", "idempotent")
 	contains(t, s.cli(t, "payment", "channel", "list"), "http://"+nowhere()+"/***")
-	start := []string{"payment", "start", "p-1", "--order", "o-1", "--amount", "99.90", "--currency", "BRL", "--channel", "acme"}
+	start := []string{"payment", "start", "p-1", "--order", "o-1", "--revision", "1", "--amount", "99.90", "--currency", "BRL", "--channel", "acme"}
 	contains(t, s.cli(t, start...), "PROCESSING", "99.90")
 	contains(t, s.cli(t, start...), "already done")
 	contains(t, s.cli(t, "payment", "report", "p-1", "--result", "unknown", "--code", "TIMEOUT"), "UNKNOWN")
@@ -44,10 +44,11 @@ func TestPaymentsByCommand(t *testing.T) {
 	contains(t, s.cli(t, "payment", "settle", "p-1", "--result", "succeeded", "--reason", "the bank says so"), "SUCCEEDED")
 	contains(t, s.cli(t, "case", "list"), "no cases")
 	contains(t, s.cli(t, "case", "get", "STATE_DIFFERS/p-1"), "closed at", "the bank says so", "how the latest cases of this kind ended")
-	contains(t, s.cli(t, "payment", "refund", "p-1", "--refund", "r-1", "--amount", "30.00", "--benefit", "coupon=300"), "REFUNDING", "69.90")
-	contains(t, s.cli(t, "payment", "report", "p-1", "--refund", "r-1", "--result", "succeeded"), "SUCCEEDED", "69.90")
+	contains(t, s.cli(t, words("order return o-1 --refund back --item socks=3")...), "owed to the customer: 29.97 BRL")
+	contains(t, s.cli(t, "payment", "refund", "p-1", "--refund", "r-1", "--amount", "29.97"), "REFUNDING", "69.93")
+	contains(t, s.cli(t, "payment", "report", "p-1", "--refund", "r-1", "--result", "succeeded"), "SUCCEEDED", "69.93")
 	contains(t, s.cli(t, "order", "get", "o-1", "coupon"), "PARTLY_REVERSED", "3.00")
-	fails(t, exitFailed, "(allowed: up to 69.90 BRL)", "payment", "refund", "p-1", "--refund", "r-2", "--amount", "70.00", "--server", s.url)
+	fails(t, exitFailed, "(allowed: up to 69.93 BRL)", "payment", "refund", "p-1", "--refund", "r-2", "--amount", "70.00", "--server", s.url)
 	contains(t, s.cli(t, "payment", "channel", "get", "acme"), "too few of its unknown payments")
 	contains(t, s.cli(t, "payment", "channel", "delete", "acme"), "channel acme is deleted")
 	checkAudit(t, s.cli(t, "audit"))
@@ -72,11 +73,11 @@ func TestCaseWithARepairDoesNotSuggestResolving(t *testing.T) {
 
 	run("campaign create A --currency USD --late-commit reject")
 	run("campaign fund A --amount 10 --key f")
-	run("order hold o --revision 1 --benefit a,budget=A,amount=10")
+	run("order hold o --revision 1 --total 50 --benefit a,budget=A,amount=10")
 	run("order release o")
-	run("order commit o --paid --payment p")
+	run("order commit o --revision 1 --paid --payment p --payment-amount 40")
 
-	id := regexp.MustCompile(`FACT_EXCEPTION/[^"]+`).FindString(run("case list --json"))
+	id := regexp.MustCompile(`UNDERPAID/[^"]+`).FindString(run("case list --json"))
 	contains(t, run("case get "+id), `or with "coffer case repair"`)
 }
 

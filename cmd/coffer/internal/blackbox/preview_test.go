@@ -15,11 +15,9 @@ func TestDryRunShowsLimitsAndEvents(t *testing.T) {
 	run("limit create thrice --by customer --uses 3")
 	run("campaign create SUMMER --currency BRL --limit thrice")
 	run("campaign fund SUMMER --amount 100")
-	const voucher = " --budget SUMMER --amount 30.00 --attribute customer=c-17 --quote testdata/basket.json"
-	run("order reserve o-31 first" + voucher)
-	run("order commit o-31 first")
-	run("order reserve o-31 second" + voucher)
-	_, found, _ := coffer(t, "reconcile", "--orders", "testdata/orders.csv", "--grace", "0s", "--server", s.url)
-	contains(t, found, "HELD_TWICE/o-31/second")
-	contains(t, run("case repair HELD_TWICE/o-31/second --dry-run"), "thrice customer=c-17 1 use 2 uses 3 uses", "it would emit 1 event: coffer.reservation.released.v1")
+	run("order hold o-31 --revision 1 --total 100 --benefit first,budget=SUMMER,amount=30.00 --attribute customer=c-17")
+	file := csvFile(t, "order_id,state,paid,refunded,benefit,currency\no-31,CANCELLED,0.00,0.00,30.00,BRL\n")
+	_, found, _ := coffer(t, "reconcile", "--orders", file, "--grace", "0s", "--server", s.url)
+	contains(t, found, "ORPHAN_HOLD/o-31/first")
+	contains(t, run("case repair ORPHAN_HOLD/o-31/first --dry-run"), "thrice customer=c-17 2 uses 3 uses 3 uses", "it would emit 1 event: coffer.reservation.released.v1")
 }

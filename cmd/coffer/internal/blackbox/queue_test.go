@@ -111,10 +111,10 @@ func TestFactCommands(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
 	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100.00", "--key", "f1")
-	refund := []string{"fact", "submit", "shop", "e-2", "refund-succeeded", "o-1", "--reference", "r-1", "--benefit", "coupon:A=300"}
-	contains(t, s.cli(t, refund...), "PENDING", "nothing is reserved yet")
-	s.cli(t, "order", "reserve", "o-1", "coupon:A", "--budget", "SPRING", "--amount", "12.50")
-	pay := []string{"fact", "submit", "shop", "e-1", "payment-succeeded", "o-1", "--reference", "p-1", "--json"}
+	refund := words("fact submit shop e-2 refund-succeeded o-1 --reference r-1 --payment p-1 --currency BRL --amount 3.00")
+	contains(t, s.cli(t, refund...), "PENDING")
+	s.cli(t, words("order hold o-1 --revision 1 --total 100.00 --benefit coupon:A,budget=SPRING,amount=12.50")...)
+	pay := words("fact submit shop e-1 payment-succeeded o-1 --reference p-1 --revision 1 --amount 87.50 --currency BRL --json")
 	first, again := decode[cliSubmitted](t, s.cli(t, pay...)), decode[cliSubmitted](t, s.cli(t, pay...))
 	if first.Replayed || !again.Replayed {
 		t.Errorf("%+v, then %+v", first, again)
@@ -122,16 +122,18 @@ func TestFactCommands(t *testing.T) {
 	if got := first.Fact; got.State != "FACT_STATE_APPLIED" || len(got.Effects) != 1 || got.Effects[0].Operation != "OPERATION_COMMIT" || got.Effects[0].Outcome.AmountMinor != "1250" {
 		t.Errorf("%+v", got)
 	}
-	code, out, _ := coffer(t, "fact", "submit", "shop", "e-1", "payment-failed", "o-1", "--json", "--server", s.url)
-	if e := decode[cliError](t, out).Error; code != exitFailed || e.Detail.Reason != "IDEMPOTENCY_CONFLICT" || len(e.Detail.DifferingFields) != 2 || !strings.Contains(e.Message, "was first submitted with different values for kind, reference_id; send") {
+	code, out, _ := coffer(t, words("fact submit shop e-1 payment-succeeded o-1 --reference p-2 --revision 2 --amount 87.50 --currency BRL --json --server "+s.url)...)
+	if e := decode[cliError](t, out).Error; code != exitFailed || e.Detail.Reason != "IDEMPOTENCY_CONFLICT" || len(e.Detail.DifferingFields) != 2 || !strings.Contains(e.Message, "was first submitted with different values for reference_id, revision; send") {
 		t.Errorf("exit code %d, %s", code, out)
 	}
-	contains(t, s.cli(t, refund...), "already submitted; showing the current fact", "APPLIED", "REVERSE", "3.00 BRL")
-	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT", "fact", "submit", "shop", "e-2", "refund-succeeded", "o-1", "--reference", "r-1", "--benefit", "coupon:A=301", "--server", s.url)
-	fails(t, exitFailed, "facts[0].lines 0 is below the minimum count", "fact", "submit", "shop", "e-3", "refund-succeeded", "o-1", "--reference", "r-1", "--server", s.url)
+	contains(t, s.cli(t, refund...), "already submitted; showing the current fact", "APPLIED")
+	contains(t, s.cli(t, "order", "get", "o-1"), "UNDERPAID by 3.00 BRL")
+	const otherAmount = "fact submit shop e-2 refund-succeeded o-1 --reference r-1 --payment p-1 --currency BRL --amount 3.01 --server "
+	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT", words(otherAmount+s.url)...)
+	fails(t, exitFailed, "a fact applies to a whole order", words("fact submit shop e-3 refund-succeeded o-1 --reference r-2 --benefit coupon:A=300 --server "+s.url)...)
 	fails(t, exitUsage, "--benefit is \"coupon:A=x\"", "fact", "submit", "shop", "e-3", "refund-succeeded", "o-1", "--benefit", "coupon:A=x")
-	s.cli(t, "fact", "submit", "shop", "e-4", "order-cancelled", "o-2", "--benefit", "coupon:A")
-	contains(t, s.cli(t, "fact", "submit", "shop", "e-5", "payment-succeeded", "o-2", "--reference", "p-2", "--benefit", "coupon:A"), "EXCEPTION", "had been cancelled before it was reserved")
+	s.cli(t, words("order reserve o-2 coupon:A --budget SPRING --amount 5.00")...)
+	contains(t, s.cli(t, "fact", "submit", "shop", "e-5", "payment-succeeded", "o-2", "--reference", "p-2"), "EXCEPTION", "reservations")
 	contains(t, s.cli(t, "fact", "list"), "e-5", "EXCEPTION")
 	contains(t, s.cli(t, "fact", "list", "--state", "pending"), "no facts in state pending")
 	contains(t, s.cli(t, "fact", "list", "--state", "all", "--rows", "2"), "more with --page ")

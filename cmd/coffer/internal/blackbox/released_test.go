@@ -158,7 +158,7 @@ func (s surface) addMetrics(t *testing.T) {
 		"campaign create B --currency BRL --alert-spent 80",
 		"campaign fund B --amount 100 --key k",
 		"order reserve o coupon --budget B --amount 10",
-		"payment start p --order o --amount 1.00 --currency BRL --channel acme",
+		"payment start p --order paid --amount 1.00 --currency BRL --channel acme",
 		"payment report p --result succeeded",
 		"payment report p --result failed", // opens a case
 	} {

@@ -36,13 +36,13 @@ func TestRestoredStoreWaits(t *testing.T) {
 		send("shop", "wallet create "+wallet+" --currency USD", true)
 		send("shop", "wallet grant "+wallet+" --amount 50 --key "+wallet, true)
 	}
-	send("shop", "order hold paid --revision 1 --benefit gift,wallet=other,amount=10", true)
-	send("shop", "order hold cancelled --revision 1 --benefit gift,wallet=other,amount=10", true)
+	send("shop", "order hold paid --revision 1 --total 80.00 --benefit gift,wallet=other,amount=10", true)
+	send("shop", "order hold cancelled --revision 1 --total 80.00 --benefit gift,wallet=other,amount=10", true)
 	send("ana", "wallet void card card --key void", false, "approval")
 	approval := regexp.MustCompile(`[0-9a-f]{16}`).FindString(send("ben", "approval list", true))
 	snapshot, _, _ := strings.Cut(send("ops", "store snapshot", true), "\n")
 
-	const lost = "order hold lost --revision 1 --benefit gift,wallet=card,amount=50"
+	const lost = "order hold lost --revision 1 --total 80.00 --benefit gift,wallet=card,amount=50"
 	send("shop", lost, true)
 	s.end(t)
 	must(t, "store", "restore", snapshot, dir+"-restored")
@@ -50,7 +50,7 @@ func TestRestoredStoreWaits(t *testing.T) {
 
 	for procedure, request := range map[string]string{
 		"ReservationService/HoldCart":   `"orderId":"new","currency":"USD"`,
-		"ReservationService/HoldOrder":  `"orderId":"new","revision":1,"ttl":"60s","currency":"USD","benefits":[{"benefitKey":"gift","wallet":"card","amountMinor":1}]`,
+		"ReservationService/HoldOrder":  `"orderId":"new","revision":1,"ttl":"60s","currency":"USD","totalMinor":1,"benefits":[{"benefitKey":"gift","wallet":"card","amountMinor":1}]`,
 		"CreditService/Charge":          `"jobId":"j","wallet":"card","amountMinor":1,"currency":"USD"`,
 		"CreditService/Hold":            `"jobId":"j","wallet":"card","amountMinor":1,"currency":"USD","ttl":"60s"`,
 		"CreditService/MergeWallets":    `"wallet":"card","into":"other","idempotencyKey":"k"`,
@@ -66,7 +66,7 @@ func TestRestoredStoreWaits(t *testing.T) {
 	send("ops", "cluster status", true, "new spending is refused")
 
 	send("shop", "wallet get card", true, "50.00")
-	send("shop", "order commit paid --paid --payment p-1", true, "COMMITTED")
+	send("shop", "order commit paid --revision 1 --paid --payment p-1 --payment-amount 70.00", true, "COMMITTED")
 	send("shop", "order release cancelled", true, "holds nothing")
 	send("shop", "order hold full-price --revision 2 --item shoes=80 --currency USD --empty", true)
 
@@ -82,8 +82,8 @@ func TestRestoredStoreWaits(t *testing.T) {
 
 	send("ops", "cluster live", true)
 	until(t, "the saga", func() bool { return strings.Contains(send("shop", "saga get saga-1", true), "COMPLETED") })
-	send("shop", "order hold second --revision 1 --benefit gift,wallet=card,amount=50", false, "INSUFFICIENT")
-	send("shop", "order hold new --revision 1 --benefit gift,wallet=other,amount=35", true)
+	send("shop", "order hold second --revision 1 --total 80.00 --benefit gift,wallet=card,amount=50", false, "INSUFFICIENT")
+	send("shop", "order hold new --revision 1 --total 80.00 --benefit gift,wallet=other,amount=35", true)
 	checkAudit(t, send("ops", "audit", true)+"\n")
 }
 
@@ -94,13 +94,13 @@ func TestRestoredCardPaysAgainOnlyWithoutTheWait(t *testing.T) {
 	s := serve(t, dir)
 	s.cli(t, words("card sell --amount 80.00 --currency BRL --key sale-1 --wallet card-1")...)
 	snapshot, _, _ := strings.Cut(s.cli(t, "store", "snapshot"), "\n")
-	s.cli(t, words("order hold o-1 --revision 1 --benefit gift,wallet=card-1,amount=80.00")...)
-	s.cli(t, words("order commit o-1 --paid --payment p-1")...)
+	s.cli(t, words("order hold o-1 --revision 1 --total 80.00 --benefit gift,wallet=card-1,amount=80.00")...)
+	s.cli(t, words("order commit o-1 --revision 1 --payment-amount 0")...)
 	s.end(t)
 	must(t, "store", "restore", snapshot, dir, "--replace")
 
 	holdAgain := func() string {
-		const hold = `{"orderId":"o-2","revision":1,"ttl":"60s","currency":"BRL","benefits":[{"benefitKey":"gift","wallet":"card-1","amountMinor":8000}]}`
+		const hold = `{"orderId":"o-2","revision":1,"ttl":"60s","currency":"BRL","totalMinor":8000,"benefits":[{"benefitKey":"gift","wallet":"card-1","amountMinor":8000}]}`
 		return postOnce(t, s.url+"/coffer.v1.ReservationService/HoldOrder", "", hold)
 	}
 

@@ -31,7 +31,7 @@ func TestCheckoutRoleHoldsCodesWithoutTheirCurrency(t *testing.T) {
 	as("operator", "campaign fund ONE --amount 100.00")
 	as("operator", "code create ONE HELLO --per-customer 1")
 	for range 2 {
-		contains(t, as("checkout", "order hold o --revision 1 --attribute customer=c --benefit b,code=HELLO,type=coupon,amount=10"), "10.00")
+		contains(t, as("checkout", "order hold o --revision 1 --total 50 --attribute customer=c --benefit b,code=HELLO,type=coupon,amount=10"), "10.00")
 	}
 }
 

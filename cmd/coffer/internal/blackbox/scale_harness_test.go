@@ -201,12 +201,13 @@ func (w *largeTenant) checkOut(node, count int) error {
 		hold := &cofferv1.HoldOrderRequest{
 			OrderId: fmt.Sprint("o-", n), Revision: 1, Currency: "EUR", Ttl: durationpb.New(time.Minute),
 			Attributes: map[string]string{"customer": fmt.Sprint("c-", n)},
+			Lines:      []*cofferv1.PricedLine{{LineId: "l", PriceMinor: new(int64(scaleDiscount + scalePayment))}},
 			Benefits: []*cofferv1.CartBenefit{
 				{BenefitKey: "coupon", Budget: scaleCampaign(n), AmountMinor: scaleDiscount, Quote: quote},
 				{BenefitKey: "card", Wallet: scaleWallet(n * stride % w.wallets), AmountMinor: scalePayment},
 			},
 		}
-		commit := &cofferv1.CommitOrderRequest{OrderId: hold.OrderId, Revision: 1, PaymentId: fmt.Sprint("p-", n), Paid: true}
+		commit := &cofferv1.CommitOrderRequest{OrderId: hold.OrderId, Revision: 1, PaymentId: fmt.Sprint("p-", n), AmountMinor: new(int64), Paid: true}
 
 		holds = append(holds, &cofferv1.Command{Command: &cofferv1.Command_HoldOrder{HoldOrder: hold}})
 		commits = append(commits, &cofferv1.Command{Command: &cofferv1.Command_CommitOrder{CommitOrder: commit}})

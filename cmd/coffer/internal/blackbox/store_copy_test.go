@@ -78,8 +78,8 @@ func newRows(t *testing.T) string {
 		"card sell --wallet card --amount 50.00 --currency BRL",
 		"wallet create friend --currency BRL",
 		"wallet transfer card friend --amount 1.00",
-		"order hold cart --revision 1 --benefit b,wallet=card,amount=5.00",
-		"order commit cart --revision 1 --payment p",
+		"order hold cart --revision 1 --total 50.00 --benefit b,wallet=card,amount=5.00",
+		"order commit cart --revision 1 --payment p --payment-amount 45.00",
 		"campaign create ONE --currency BRL",
 		"code create ONE HELLO --per-customer 1",
 		"usage import " + csvFile(t, "code,customer\nHELLO,c-1\nHELLO,c-2\n"),
@@ -197,7 +197,7 @@ func TestCopyLosesNoEvent(t *testing.T) {
 		}
 		s.cli(t, "events", "sinks", "pause", "shop", "--reason", "to fall behind")
 		unread = reserve(t, c, fmt.Sprint("last", i), 5)
-		s.cli(t, "order", "hold", "cart", "--revision", fmt.Sprint(i+1), "--benefit", fmt.Sprint("b,budget=ONE,amount=", i+1))
+		s.cli(t, "order", "hold", "cart", "--revision", fmt.Sprint(i+1), "--total", fmt.Sprint(50+i), "--benefit", fmt.Sprint("b,budget=ONE,amount=", i+1))
 		heads = replay()
 		checkAudit(t, s.cli(t, "audit"))
 		c.Close()

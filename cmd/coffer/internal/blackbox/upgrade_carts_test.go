@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"google.golang.org/protobuf/types/known/durationpb"
-
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -31,39 +29,30 @@ const cartScripts = 5
 // newCart returns a cart that follows one of the scripts.
 func (d *drill) newCart(script int) *drillCart {
 	id := fmt.Sprint("c", d.next.Add(1))
-	hold := func(revision uint64, benefits ...*cofferv1.CartBenefit) drillCall {
-		return drillRequest((*client.Client).HoldOrder, &cofferv1.HoldOrderRequest{
-			OrderId: id, Revision: revision, Currency: "BRL", Ttl: durationpb.New(time.Hour), Benefits: benefits,
-		})
-	}
-	first := hold(1,
+	first := drillHold(id, 1,
 		&cofferv1.CartBenefit{BenefitKey: "coupon", Budget: "C", AmountMinor: 100},
 		&cofferv1.CartBenefit{BenefitKey: "credit", Wallet: "W", AmountMinor: 50})
-	second := hold(2, // lowers, raises and adds a benefit, which takes every phase
+	second := drillHold(id, 2, // lowers, raises and adds a benefit, which takes every phase
 		&cofferv1.CartBenefit{BenefitKey: "coupon", Budget: "C", AmountMinor: 60},
 		&cofferv1.CartBenefit{BenefitKey: "credit", Wallet: "W", AmountMinor: 70},
 		&cofferv1.CartBenefit{BenefitKey: "shipping", Budget: "D", AmountMinor: 30})
 	spendsSecond := map[string]int64{"C": 60, "W": 70, "D": 30}
-	start := drillStart(id)
+	start := drillStart(id, 1)
 	succeed := drillReport(id, "", cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED)
 	switch script % cartScripts {
 	case 0:
 		unknown := drillReport(id, "", cofferv1.PaymentResult_PAYMENT_RESULT_UNKNOWN)
-		return &drillCart{id, []drillCall{first, second, start, unknown, succeed}, spendsSecond}
+		return &drillCart{id, []drillCall{first, second, drillStart(id, 2), unknown, succeed}, spendsSecond}
 	case 1:
 		return &drillCart{id, []drillCall{first, start, drillReport(id, "", cofferv1.PaymentResult_PAYMENT_RESULT_FAILED)}, nil}
 	case 2:
-		commit := drillRequest((*client.Client).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: id, Revision: 2, PaymentId: id})
+		commit := drillRequest((*client.Client).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: id, Revision: 2, PaymentId: id, AmountMinor: new(int64(drillDue))})
 		return &drillCart{id, []drillCall{first, second, commit}, spendsSecond}
 	case 3:
 		release := drillRequest((*client.Client).ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: id, Revision: 1})
 		return &drillCart{id, []drillCall{first, release}, nil}
 	default:
-		refund := drillRefund(id,
-			&cofferv1.FactLine{BenefitKey: "coupon", AmountMinor: new(int64(100))},
-			&cofferv1.FactLine{BenefitKey: "credit", AmountMinor: new(int64(50))})
-		refunded := drillReport(id, "r", cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED)
-		return &drillCart{id, []drillCall{first, start, succeed, refund, refunded}, nil}
+		return &drillCart{id, append([]drillCall{first, start, succeed}, drillRefund(id)...), nil}
 	}
 }
 

@@ -24,8 +24,13 @@ func drillRequest[Req, Res any](method func(*client.Client, context.Context, Req
 }
 
 func drillFact(order string, kind cofferv1.FactKind) drillCall {
+	fact := &cofferv1.NewFact{Source: "shop", EventId: order, Kind: kind, OrderId: order, ReferenceId: order}
+	if kind == cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED {
+		fact.Revision, fact.AmountMinor, fact.Currency = 1, new(int64(drillDue)), "BRL"
+	}
+
 	return func(ctx context.Context, c *client.Client) error {
-		res, err := c.SubmitFacts(ctx, &cofferv1.NewFact{Source: "shop", EventId: order, Kind: kind, OrderId: order, ReferenceId: order})
+		res, err := c.SubmitFacts(ctx, fact)
 		if err == nil && res[0].GetError() != nil {
 			return &client.Error{Detail: res[0].GetError()}
 		}
@@ -33,39 +38,57 @@ func drillFact(order string, kind cofferv1.FactKind) drillCall {
 	}
 }
 
+// drillDue is what each revision leaves to pay.
+const drillDue = 900
+
+func drillHold(id string, revision uint64, benefits ...*cofferv1.CartBenefit) drillCall {
+	price := int64(drillDue)
+	for _, b := range benefits {
+		price += b.GetAmountMinor()
+	}
+
+	return drillRequest((*client.Client).HoldOrder, &cofferv1.HoldOrderRequest{
+		OrderId: id, Revision: revision, Currency: "BRL", Ttl: durationpb.New(time.Hour), Benefits: benefits,
+		Lines: []*cofferv1.PricedLine{{LineId: "shoes", PriceMinor: &price}},
+	})
+}
+
 // drillStart starts an order's payment, which has the order's ID.
-func drillStart(id string) drillCall {
-	return drillRequest((*client.Client).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: id, OrderId: id, AmountMinor: 900, Currency: "BRL", Channel: "acme"})
+func drillStart(id string, revision uint64) drillCall {
+	return drillRequest((*client.Client).StartPayment, &cofferv1.StartPaymentRequest{
+		PaymentId: id, OrderId: id, Revision: revision, AmountMinor: drillDue, Currency: "BRL", Channel: "acme",
+	})
 }
 
 func drillReport(id, refund string, result cofferv1.PaymentResult) drillCall {
 	return drillRequest((*client.Client).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: id, RefundId: refund, Result: result})
 }
 
-// drillRefund starts the full refund "r".
-func drillRefund(id string, lines ...*cofferv1.FactLine) drillCall {
-	return drillRequest((*client.Client).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: id, RefundId: "r", Lines: lines})
+// drillRefund returns everything, and pays that out as the registered refund "r".
+func drillRefund(id string) []drillCall {
+	return []drillCall{
+		drillRequest((*client.Client).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: id, RefundId: "back", PaymentId: id, Lines: []*cofferv1.RefundLine{{LineId: "shoes", Quantity: 1}}}),
+		drillRequest((*client.Client).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: id, RefundId: "r"}),
+		drillReport(id, "r", cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED),
+	}
 }
 
 // drillOrder returns the calls of the i-th order of budget P, and the state that they lead to.
 func drillOrder(id string, i int) (calls []drillCall, state string) {
-	reserve := drillRequest((*client.Client).Reserve, &cofferv1.ReserveRequest{
-		OrderId: id, BenefitKey: "b", Budget: "P", AmountMinor: 100, Currency: "BRL", Ttl: durationpb.New(time.Hour),
-	})
-	start := drillStart(id)
+	hold := drillHold(id, 1, &cofferv1.CartBenefit{BenefitKey: "b", Budget: "P", AmountMinor: 100})
+	start := drillStart(id, 1)
 	const succeeded = cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED
 	switch i % 5 {
 	case 0:
-		return []drillCall{reserve, start, drillReport(id, "", cofferv1.PaymentResult_PAYMENT_RESULT_UNKNOWN), drillReport(id, "", succeeded)}, "COMMITTED"
+		return []drillCall{hold, start, drillReport(id, "", cofferv1.PaymentResult_PAYMENT_RESULT_UNKNOWN), drillReport(id, "", succeeded)}, "COMMITTED"
 	case 1:
-		refund := drillRefund(id, &cofferv1.FactLine{BenefitKey: "b", AmountMinor: new(int64(100))})
-		return []drillCall{reserve, start, drillReport(id, "", succeeded), refund, drillReport(id, "r", succeeded)}, "REVERSED"
+		return append([]drillCall{hold, start, drillReport(id, "", succeeded)}, drillRefund(id)...), "REVERSED"
 	case 2:
-		return []drillCall{reserve, drillFact(id, cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED)}, "COMMITTED"
-	case 3: // the fact waits for its reservation
-		return []drillCall{drillFact(id, cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED), reserve}, "COMMITTED"
+		return []drillCall{hold, drillFact(id, cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED)}, "COMMITTED"
+	case 3: // the fact waits for its revision
+		return []drillCall{drillFact(id, cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED), hold}, "COMMITTED"
 	default:
-		return []drillCall{reserve, drillFact(id, cofferv1.FactKind_FACT_KIND_ORDER_CANCELLED)}, "RELEASED"
+		return []drillCall{hold, drillFact(id, cofferv1.FactKind_FACT_KIND_ORDER_CANCELLED)}, "RELEASED"
 	}
 }
 
