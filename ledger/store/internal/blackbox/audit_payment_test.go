@@ -87,7 +87,10 @@ func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 		{"payments", "a payment without its past", "payment paid of tenant t1 is REVOKED and missing from the channel history", func(b *bench) { b.Drop(schema.PaymentHistory.Key(b.Keys, row(b, "paid"))) }},
 		{"payments", "a payment that statements would not miss", "payment paid of tenant t1 is REVOKED and missing from the channel index", func(b *bench) { b.Drop(schema.PaymentsByChannel.Key(b.Keys, row(b, "paid"))) }},
 		{"cases_match", "a statement whose unknown bookings nobody hears of", "has no open case MISSING_HERE, though 2 of 3 bookings", func(b *bench) { b.Drop(b.Keys.CaseName("t1", "MISSING_HERE/acme/s-1")) }},
-		{"payments", "a refund that was not told", "payment paid of tenant t1 has reported REFUND_SUCCEEDED, but the fact is missing", func(b *bench) { b.Drop(b.Keys.Inbox(row(b, "paid").Facts()[0].ID)) }},
+		{"payments", "a success that was not told", "payment alone of tenant t1 has reported PAYMENT_SUCCEEDED, but the fact is missing", func(b *bench) {
+			(&shop{b.Store, context.Background()}).pay("alone", payment.ResultSucceeded)
+			b.Drop(b.Keys.Inbox(row(b, "alone").Facts()[0].ID))
+		}},
 		{"payments", "a payment that is gone", "the status index refers to payment open of tenant t1, which does not exist", func(b *bench) { b.Drop(b.Keys.Payment("t1", "o", "open")) }},
 		{"payments", "a payment that succeeded by itself", "payment open of tenant t1 is SUCCEEDED and has a stale row in the status index", func(b *bench) {
 			edit(b, "open", func(p *payment.Payment) { p.State = payment.Succeeded })
@@ -117,8 +120,8 @@ func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 			t.Parallel()
 			b := newBench(t)
 			paymentStory(b)
-			if rep := b.Audit(); checkOf(rep, "payments").Checked != 22 || checkOf(rep, "cases_match").Checked != 5 {
-				// 4 payments, each indexed by name, status, channel and cart; one due, one with history; 2
+			if rep := b.Audit(); checkOf(rep, "payments").Checked != 18 || checkOf(rep, "cases_match").Checked != 5 {
+				// 4 payments, each indexed by name, status and channel; one due, one with history; 2
 				// differences and 3 cases.
 				t.Errorf("checked %d rows of payments and %d cases", checkOf(rep, "payments").Checked, checkOf(rep, "cases_match").Checked)
 			}
