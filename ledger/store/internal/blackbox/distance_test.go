@@ -123,7 +123,7 @@ func TestRoundTripsOfReconciliation(t *testing.T) {
 	b, ctx := newFarBench(t), t.Context()
 	b.history("spring", 0)
 	for i := range reconciler.MaxOrders {
-		b.Must(holdOrder("spring", fmt.Sprint("o", i), "coupon"))
+		inSpring(b.Store, holdOrder(fmt.Sprint("o", i), "coupon"))
 	}
 	var orders []reconciler.Key
 	b.costs("all orders", 4, reconciler.MaxOrders, func() (_ int, err error) {
@@ -141,8 +141,10 @@ func TestRoundTripsOfReconciliation(t *testing.T) {
 		}
 		return n, err
 	}
-	b.costs("new differences", 3+4*len(orders), len(orders), compare)
-	b.costs("known differences", 5, len(orders), compare)
+
+	// One round of each comparison finds out which of the budgets are wallets.
+	b.costs("new differences", 4+5*len(orders), len(orders), compare)
+	b.costs("known differences", 6, len(orders), compare)
 	b.costs("orders with open cases", 3, len(orders), func() (int, error) {
 		open, _, err := b.Reconciler.Open(ctx, nil)
 		return len(open), err

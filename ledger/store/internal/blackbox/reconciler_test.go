@@ -33,12 +33,12 @@ func openShop(t *testing.T) *shop {
 }
 
 // holdOrder returns the first revision of an order of 9000, with a discount of 30 under each key.
-func holdOrder(budget, order string, keys ...string) ledger.Command {
+func holdOrder(order string, keys ...string) ledger.Command {
 	cart := &ledger.OrderCommand{
 		Revision: 1, Total: new(int64(9000)), Currency: "BRL", Lines: []ledger.PricedLine{{ID: "hat", Quantity: 1, Price: 9000}},
 	}
 	for _, key := range keys {
-		cart.Benefits = append(cart.Benefits, ledger.CartBenefit{Key: key, Budget: budgetID(budget), Amount: 30, Currency: "BRL"})
+		cart.Benefits = append(cart.Benefits, ledger.CartBenefit{Key: key, Budget: budgetID("spring"), Amount: 30, Currency: "BRL"})
 	}
 	return ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: "t1", Order: order}, TTL: time.Hour, Order: cart}
 }
@@ -55,6 +55,17 @@ func refundBenefit(order, key string, amount int64) ledger.Command {
 	return ledger.Command{Op: ledger.OpRefundOrder, Key: ledger.OrderKey{Tenant: "t1", Order: order}, ID: "r", Order: cart}
 }
 
+// inSpring runs commands on whole orders in the bucket of their campaign, so that none stays pending.
+func inSpring(s *storetest.Store, cmds ...ledger.Command) {
+	s.Helper()
+	for _, c := range cmds {
+		got := s.Batch(ledger.BucketID{Budget: budgetID("spring")}, c.Normalize())[0]
+		if got.Err != nil || got.Result.Order.Pending != nil {
+			s.Fatalf("%s of %s has not finished: %s", c.Op, c.Key, storetest.Causes(got.Err))
+		}
+	}
+}
+
 // withFile returns the options that compare order o with a line.
 func withFile(l difference.Line) reconciler.Look {
 	return reconciler.Look{Files: map[reconciler.Key]*difference.Line{{Tenant: "t1", Order: "o"}: &l}}
@@ -63,7 +74,7 @@ func withFile(l difference.Line) reconciler.Look {
 // pay records a payment with the same ID as its order.
 func (s *shop) pay(order string, result payment.Result) {
 	s.Helper()
-	r := payment.Request{Tenant: "t1", ID: order, Order: order, Amount: 8970, Currency: "BRL", Channel: "acme"}.Normalize()
+	r := payment.Request{Tenant: "t1", ID: order, Order: order, Revision: 1, Amount: 8970, Currency: "BRL", Channel: "acme"}.Normalize()
 	if _, err := s.Due.StartPayment(s.ctx, r); err != nil {
 		s.Fatal(storetest.Causes(err))
 	}
@@ -106,7 +117,7 @@ func TestCasesFollowOrders(t *testing.T) {
 	s := openShop(t)
 	paid := withFile(difference.Line{State: difference.Paid, Money: true, Paid: 8970})
 
-	s.Must(holdOrder("spring", "o", "coupon"))
+	inSpring(s.Store, holdOrder("o", "coupon"))
 	s.wants("in motion", "o", paid, "", "[]")
 	s.Clock.Advance(reconcileGrace)
 	s.wants("at rest", "o", paid, "PAID_NOT_COMMITTED 30", "[{t1 o}]")
@@ -114,7 +125,7 @@ func TestCasesFollowOrders(t *testing.T) {
 	cancelled := withFile(difference.Line{State: difference.Cancelled})
 	cancelled.Cutoff = s.Clock.Now()
 	s.Clock.Advance(time.Minute)
-	s.Must(commitOrder("o", 8970))
+	inSpring(s.Store, commitOrder("o", 8970))
 	s.wants("repaired", "o", reconciler.Look{}, "", "[]")
 	s.Clock.Advance(time.Hour)
 	s.wants("changed since the cutoff", "o", cancelled, "", "[]")
@@ -125,7 +136,7 @@ func TestCasesFollowOrders(t *testing.T) {
 func TestDismissedCases(t *testing.T) {
 	t.Parallel()
 	s := openShop(t)
-	s.Must(holdOrder("spring", "o", "coupon"), commitOrder("o", 8970))
+	inSpring(s.Store, holdOrder("o", "coupon"), commitOrder("o", 8970))
 	s.pay("o", payment.ResultFailed)
 	s.Clock.Advance(reconcileGrace)
 	s.wants("found", "o", reconciler.Look{}, "COMMITTED_NOT_PAID 30", "[{t1 o}]")
@@ -133,7 +144,7 @@ func TestDismissedCases(t *testing.T) {
 		t.Fatal(storetest.Causes(err))
 	}
 	s.wants("dismissed", "o", reconciler.Look{}, "COMMITTED_NOT_PAID 30", "[]")
-	s.Must(refundBenefit("o", "coupon", 10))
+	inSpring(s.Store, refundBenefit("o", "coupon", 10))
 	s.Clock.Advance(reconcileGrace)
 	s.wants("another amount", "o", reconciler.Look{}, "COMMITTED_NOT_PAID 20", "[{t1 o}]")
 }
@@ -142,13 +153,13 @@ func TestDismissedCases(t *testing.T) {
 func TestOrderFiles(t *testing.T) {
 	t.Parallel()
 	s := openShop(t)
-	s.Must(holdOrder("spring", "o", "again", "coupon"), commitOrder("o", 8940))
+	inSpring(s.Store, holdOrder("o", "again", "coupon"), commitOrder("o", 8940))
 	s.Clock.Advance(reconcileGrace)
 	s.wants("nobody speaks of it", "o", reconciler.Look{}, "", "[]")
 	opts := withFile(difference.Line{State: difference.Paid, Currency: "BRL", Benefits: []fact.Line{{Amount: 30}}})
 	s.wants("with the file", "o", opts, "HELD_TWICE 30", "[{t1 o}]")
 	s.wants("without it", "o", reconciler.Look{}, "", "[{t1 o}]")
-	s.Must(refundBenefit("o", "coupon", 30))
+	inSpring(s.Store, refundBenefit("o", "coupon", 30))
 	s.wants("refunded", "o", reconciler.Look{}, "", "[]")
 	if rows := s.Rows(s.Keys.OrderFile("t1", "o").All()); len(rows) != 0 {
 		t.Errorf("%d lines of files are left", len(rows))

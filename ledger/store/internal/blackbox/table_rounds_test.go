@@ -127,9 +127,9 @@ func TestReadRoundsOfPayments(t *testing.T) {
 	holds := make([]schema.DueKey, 50)
 	for i := range holds {
 		order := fmt.Sprint("o", i)
-		b.Must(holdOrder("spring", order, "coupon"))
+		inSpring(b.Store, holdOrder(order, "coupon"))
 		holds[i] = schema.DueKey{OrderKey: orderKey(order), Attempt: 1}
-		r := payment.Request{Tenant: "t1", ID: "p" + order, Order: order, Amount: 100, Currency: "BRL", Channel: "acme"}.Normalize()
+		r := payment.Request{Tenant: "t1", ID: "p" + order, Order: order, Revision: 1, Amount: 100, Currency: "BRL", Channel: "acme"}.Normalize()
 		if _, err := b.Due.StartPayment(ctx, r); err != nil {
 			t.Fatal(err)
 		}
