@@ -68,7 +68,7 @@ func TestTypedAndReportedRefundsNeedApproval(t *testing.T) {
 	run("order hold o-2 --revision 1 --total 700.00 --benefit coupon,budget=SPRING,amount=200.00")
 	run("order commit o-2 --revision 1 --payment p-1 --payment-amount 500.00")
 	run("fact submit bank e-1 payment-reversed o-2 --reference r-2 --payment p-1 --wallets return")
-	contains(t, run("fact list --state pending --json"), "APPROVAL_REQUIRED")
+	contains(t, run("fact list --state pending --json"), "waits: request ")
 	contains(t, run("approval list"), "100.01 BRL", "200.00 BRL")
 	contains(t, run("campaign get SPRING --json"), `"available_minor":"55000"`, `"committed_minor":"45000"`)
 }

@@ -99,7 +99,7 @@ func TestDryRunDoesNothing(t *testing.T) {
 		"wallet update acme --overdraft 20":                 "after",
 
 		"order return whole --refund back --all":                                "REFUNDED",
-		"order payout whole --refund out --payment p --amount 1 --currency BRL": "total 9.00 BRL",
+		"order payout whole --refund out --payment p --amount 1 --currency BRL": "UNDERPAID by 1.00 BRL",
 		"order reverse-payment whole --reversal v --payment p --wallets keep":   "UNPAID",
 	} {
 		tried[strings.Join(strings.Fields(strings.Replace(args, "wallet plan", "plan", 1))[:2], " ")] = true

@@ -58,16 +58,16 @@ func TestCodesNeedNoCurrency(t *testing.T) {
 	if err := os.WriteFile(quote, []byte(`{"lines":[{"line_id":"a","quantity":1,"amount_minor":500}]}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	contains(t, s.do("order hold quoted --revision 1 --item a=200 --benefit c,code=SAVE,type=coupon,amount=5,quote="+quote), "5.00")
+	contains(t, s.do("order hold quoted --revision 1 --item a=200.00 --benefit c,code=SAVE,type=coupon,amount=5,quote="+quote), "5.00")
 	contains(t, s.do("order reserve quoted-2 c --type coupon --code SAVE --amount 5 --quote "+quote), "5.00")
-	s.refuses("order hold quoted-3 --revision 1 --item a=200 --benefit c,code=SAVE,type=coupon,amount=6,quote="+quote, "INVALID_ARGUMENT")
+	s.refuses("order hold quoted-3 --revision 1 --item a=200.00 --benefit c,code=SAVE,type=coupon,amount=6,quote="+quote, "INVALID_ARGUMENT")
 	fails(t, exitUsage, "decimal", "order", "hold", "yen", "--revision", "1", "--total", "200", "--benefit", "c,code=TOKYO,type=coupon,amount=1.5", "--server", s.url)
 
 	const late = "order hold late --revision 1 --total 200 --benefit c,code=LATER,type=coupon,amount=5"
 	s.refuses(late, "CODE_REFUSED")
 	s.do("code create B LATER")
 	s.refuses(late, "CODE_REFUSED")
-	s.refuses(late+",currency=BRL", "CODE_REFUSED")
+	s.refuses(late+",currency=BRL", "IDEMPOTENCY_CONFLICT") // the total now has a currency too
 	s.refuses("order hold late --revision 1 --total 200 --benefit c,code=SAVE,type=coupon,amount=5", "IDEMPOTENCY_CONFLICT")
 	s.do("order hold late --revision 2 --total 200 --benefit c,code=LATER,type=coupon,amount=5")
 

@@ -69,8 +69,8 @@ func TestRefundOrderNeedsOneApproval(t *testing.T) {
 	contains(t, run("approval list --state rejected"), "refund order o", "70.00 BRL")
 }
 
-// A refund ID is one refund, so its failure undoes the order's refund by whichever route it is reported.
-func TestFailedRefundUndoesRefundOrder(t *testing.T) {
+// A refund ID is one refund, so its failure undoes the amounts under that ID. Goods that have come back stay returned.
+func TestFailedRefundUndoesAmountsButNoReturn(t *testing.T) {
 	t.Parallel()
 	serve(t, t.TempDir()).script(t, "shop", `wallet create w --currency EUR
 wallet grant w --amount 50 --key bought
@@ -87,9 +87,10 @@ order return o --refund back --all
 payment refund p --refund early --amount 70
 payment report p --refund early --result failed
 order get o => ORDER_STATUS_REFUNDED & "owed_minor":"7000"
-fact submit bus 1 refund-cancelled o --reference back => FACT_STATE_APPLIED
-wallet get w => "permanent_minor":"3000"
+fact submit bus 1 refund-cancelled o --reference back => FACT_STATE_APPLIED & only money has failed
+wallet get w => "permanent_minor":"5000"
 case list => !FACT_EXCEPTION & !PAID_AFTER_ALL
 payment report p --refund early --result succeeded
-case list => PAID_AFTER_ALL`)
+order get o => ORDER_STATUS_REFUNDED & "owed_minor":"0"
+case list => "cases":[]`)
 }
