@@ -29,8 +29,10 @@
 //
 // Each rule has its examples in testdata, in the script of its name. Those about payments are listed in package revision.
 //
+//   - one-order: An order has lines, changes only as a whole, and takes over no reservation. (CheckSingle, checkReserved)
+//   - reservations: Commands on a whole ID act on each reservation, and compare no payment. (beginCommitOfReservations)
 //   - retry: A revision's number is used once, and its retry gets the same answer. (checkRetry, useUp)
-//   - omitted-fields: A hold needs its revision, the types of its codes and its prices. (beginHold)
+//   - omitted-fields: A hold needs its revision, the types of its codes and its lines. (beginHold)
 //   - amounts: Amounts exclude refunds, and cannot fall below what was paid. (amount, checkAmount, isAmbiguous)
 //   - paid-benefit: A paid benefit keeps its budget and code, and stays if it is omitted. (checkSameSource, cost)
 //   - shared-total: Up-to benefits share a total in the order given. (shareOfTotal)
@@ -62,13 +64,8 @@
 //   - release: A release ends what is unpaid, and is rejected if all is paid. (beginRelease)
 //   - check-code: CheckCode answers as the next revision would. (Trial)
 //   - refund: A refund fits as a whole. A provider's report waits until it does. (divide, recordRefund)
-//   - repair-beside-a-fact: A case's repair and a fact never both move the same money. The store and package fact see to that.
 //   - repair-late-commit: The repair of a late commit takes what the rejected commits asked for, once. (package ledger)
-//   - repair-once: A repair that returns an excess is needed once, and is no refund to the customer. (package difference)
-//   - refunded-line: A refunded line takes no part in later scaling. (withoutRefunds)
-//   - line-shares: The shares of benefits with one total never exceed a line. (divideTogether)
-//   - undo-beside-edit: An undo adds its amount and its lines to an unpaid edit. (draft.record)
-//   - reversed-lines: The lines of a purchase go back with its payment. (requoteWithoutPurchases)
+//   - undo-beside-edit: An undo adds its amount and its lines to an unpaid edit. (revision.Cost.StillRefunded)
 //   - lost-value: Value that nobody can use or collect gets a note. (benefitNotes, commitNote)
 //   - zero-cost: A zero-cost use returns with the whole order. (addFree)
 //   - overfull: An overfull order only finishes what it has begun. (leaveOutExcess)
