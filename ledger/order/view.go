@@ -72,7 +72,11 @@ func viewOfReservations(o *Order) *ledger.Order {
 	for _, res := range o.benefits() {
 		a := revision.Latest(res)
 		refunded := a != nil && a.State == ledger.StateReversed
-		if refunded || revision.InCart(res) != nil {
+		switch {
+		case !refunded && revision.InCart(res) == nil:
+		case revision.IsPaid(a) && !isHeld(a): // without what it has released
+			view.Benefits = append(view.Benefits, benefitView(res.Key.Benefit, a, a.Leg.Committed))
+		default:
 			view.Benefits = append(view.Benefits, attemptView(res.Key.Benefit, a))
 		}
 	}

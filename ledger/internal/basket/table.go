@@ -51,6 +51,14 @@ func (t *Table) Clone() *Table {
 	return c
 }
 
+// Rename gives the column of a benefit to another one, unless that has a column already.
+func (t *Table) Rename(benefit, successor string) {
+	if column := t.Column(benefit); column >= 0 && t.Column(successor) < 0 {
+		t.Payers = slices.Clone(t.Payers) // tables may share them
+		t.Payers[column].Benefit = successor
+	}
+}
+
 // Line returns the line with the given ID, or nil.
 func (t *Table) Line(id string) *Line {
 	if i := slices.IndexFunc(t.Lines, func(l Line) bool { return l.ID == id }); i >= 0 {

@@ -58,6 +58,7 @@ func (pg Progress) MarkMoved() (moved []ledger.BenefitAmount) {
 			continue
 		}
 		if benefit != s.Benefit {
+			pg.history.payLinesByStandIn(s)
 			pg.history.Revisions.stateStandIn(pg.refund.Revision, benefit, heir)
 		}
 		pg.history.Revisions.addToCosts(benefit, heir, s.Amount)

@@ -82,6 +82,28 @@ func (rs Revisions) stateStandIn(refunded uint64, benefit string, a *ledger.Atte
 	}
 }
 
+// payLinesByStandIn gives a stand-in the shares of lines that the displaced attempt has paid. A gift card has paid 25 of a shoe.
+// If the shoe came back with a share under the old key, the shop would owe those 25 in money, and the card stay charged.
+func (h *History) payLinesByStandIn(s *Share) {
+	hadAttempt := func(r *Revision) bool {
+		cost := r.Cost(s.Benefit)
+		return cost != nil && cost.Attempt == s.Attempt && r.hasLines()
+	}
+
+	for r := range each(h.Revisions) {
+		if hadAttempt(r) {
+			r.Basket.Rename(s.Benefit, s.StandIn())
+		}
+	}
+	for r := range each(h.Refunds) {
+		share := r.Share(s.Benefit)
+		if r.Return != nil && share != nil && share.Attempt == s.Attempt {
+			r.Return.Rename(s.Benefit, s.StandIn())
+			r.Return.Listed.Rename(s.Benefit, s.StandIn())
+		}
+	}
+}
+
 // addToCosts adds a share to every revision that states the attempt which has taken it back.
 func (rs Revisions) addToCosts(benefit string, heir *ledger.Attempt, amount int64) {
 	for i := range rs {
