@@ -62,8 +62,10 @@ type drill struct {
 	logs         []*announced
 	// outcomes maps each order of budget P to the state that it must reach. mu guards it.
 	outcomes map[string]string
-	carts    *drillCarts   // nil if the old release has no carts
-	wallets  *drillWallets // nil if the old release cannot merge wallets
+	// hasOrders is set once the nodes know priced lines. Payments and facts need them.
+	hasOrders bool
+	carts     *drillCarts   // nil if the old release has no priced lines
+	wallets   *drillWallets // nil if the old release cannot merge wallets
 }
 
 // TestUpgradeDrill upgrades a cluster under load from each earlier release. ".ci/run drills" builds the old binaries.
@@ -80,7 +82,8 @@ func startDrill(t *testing.T, from oldRelease) *drill {
 	t.Helper()
 	d := newDrill(t, from.binary(t))
 	d.fund(4)
-	if from.format >= release030.format {
+	d.hasOrders = from.format >= release070.format
+	if d.hasOrders {
 		d.fundCarts()
 	}
 	if from.format >= release040.format {
@@ -154,6 +157,7 @@ func runRollingUpgrade(t *testing.T, from oldRelease) {
 func (d *drill) finish() {
 	d.Helper()
 	d.waitConnected()
+	d.hasOrders = true
 	d.startLoad()
 	d.check("format raised", d.current)
 	d.settle(d.current)
@@ -170,7 +174,9 @@ func (d *drill) finish() {
 func (d *drill) startLoad() {
 	d.stop.Store(false)
 	d.load(1)
-	d.loadPayments(2)
+	if d.hasOrders {
+		d.loadPayments(2)
+	}
 	if d.carts != nil {
 		d.loadCarts()
 	}
@@ -271,7 +277,7 @@ func (d *drill) check(stage string, auditors ...string) {
 	d.Helper()
 	d.more(40)
 	settled := d.paymentOrders() + 20
-	until(d.T, "more payments", func() bool { return d.Failed() || d.paymentOrders() >= settled })
+	until(d.T, "more payments", func() bool { return d.Failed() || !d.hasOrders || d.paymentOrders() >= settled })
 	if d.carts != nil {
 		d.rotateCarts()
 	}
