@@ -228,7 +228,7 @@ func TestSaleToRecord(t *testing.T) {
 		{name: "this commit has counted it", order: newOrder(hold, counted)},
 		{name: "this commit has spent it without counting", order: newOrder(hold, of(spring, spentAt(20, nil))), counts: true},
 	} {
-		c.order.Pending = &Change{Started: minute(20)}
+		c.order.Pending = &Change{Started: minute(20), Command: ledger.Command{Order: &ledger.OrderCommand{}}}
 		r := &revision.Revision{Price: &account.Price{Total: 100, Due: 90, Refunded: 5, Currency: "BRL"}}
 		if c.noTotal {
 			r.Price = nil

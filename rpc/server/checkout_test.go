@@ -119,7 +119,8 @@ func (s *sale) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply 
 
 func saleCart(order int) *cofferv1.HoldOrderRequest {
 	return &cofferv1.HoldOrderRequest{
-		OrderId: fmt.Sprint(order), Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour),
+		TotalMinor: new(int64(10_000)),
+		OrderId:    fmt.Sprint(order), Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour),
 		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "code", Code: "SALE", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 1}},
 	}
 }

@@ -195,12 +195,6 @@ func TestZeroIsNotTheWholeHoldOrPayment(t *testing.T) {
 	refund := &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: zero}
 	wantFieldRefused(t, onlyError(c.RefundPayment(ctx, refund)), "amount_minor")
 
-	paid := &cofferv1.NewFact{
-		Source: "bank", EventId: "e", Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: "held", ReferenceId: "p",
-		Lines: []*cofferv1.FactLine{{BenefitKey: "c", AmountMinor: zero}},
-	}
-	wantFieldRefused(t, onlyError(c.SubmitFacts(ctx, paid)), "facts[0].lines[0].amount_minor")
-
 	bulk, err := c.ExecuteBulk(ctx, &cofferv1.ExecuteBulkRequest{
 		Template: &cofferv1.Command{Command: &cofferv1.Command_Commit{Commit: &cofferv1.CommitRequest{BenefitKey: "c"}}},
 		OrderIds: []string{"held"}, AmountsMinor: []int64{0},

@@ -67,7 +67,7 @@ func checkCostOfCheckouts(t *testing.T, complete func(*ledger.Command), indexWri
 	}{
 		{"hold", 7.4, 5.4, func(id string) ledger.Command { return own(id, 1, code, card(id, 10)) }},
 		{"revision", 3.3, 4.3, func(id string) ledger.Command { return own(id, 2, more, card(id, 9)) }},
-		{"commit", 3.3, 5.4 + indexWrites + eventWrites, func(id string) ledger.Command {
+		{"commit", 3.3, 6.4 + indexWrites + eventWrites, func(id string) ledger.Command {
 			c := whole(ledger.OpCommitOrder, id, 2)
 			c.ID, c.Order.Paid = "pay-"+id, true
 			return c

@@ -21,10 +21,12 @@ func TestQuoteOfAnEditWaitsForItsCommit(t *testing.T) {
 	commit := func(o string) { s.must(whole(ledger.OpCommitOrder, o, 0)) }
 	release := func(o string) { s.must(whole(ledger.OpReleaseOrder, o, 0)) }
 	expire := func(o string) { s.expire(o, "A") }
-	holds := func(b ledger.CartBenefit) func(string) { return func(o string) { s.must(hold(o, 0, b)) } }
-	rejected := func(o string) { s.refused(ledger.InsufficientBudget, hold(o, 0, priced(1, 1999), from("empty", 2))) }
+	holds := func(b ledger.CartBenefit) func(string) { return func(o string) { s.must(reserveAll(o, 0, b)) } }
+	rejected := func(o string) {
+		s.refused(ledger.InsufficientBudget, reserveAll(o, 0, priced(1, 1999), from("empty", 2)))
+	}
 	rejectedSwap := func(o string) {
-		s.refused(ledger.InsufficientBudget, hold(o, 0, from("A", 1000), named("other", "A", 200_000)))
+		s.refused(ledger.InsufficientBudget, reserveAll(o, 0, from("A", 1000), named("other", "A", 200_000)))
 	}
 	reclaim := func(o string) { s.must(on(ledger.OpReclaim, o, "A", "late", 0)) }
 	increase := func(o string) {
@@ -58,9 +60,9 @@ func TestQuoteOfAnEditWaitsForItsCommit(t *testing.T) {
 		"requoted":             {steps{requote}, 50},
 		"edited twice":         {steps{commit, holds(priced(100, 1900)), release}, 900},
 	} {
-		s.must(hold(o, 0, priced(600, 400)))
+		s.must(reserveAll(o, 0, priced(600, 400)))
 		commit(o)
-		s.must(hold(o, 0, priced(600, 900)))
+		s.must(reserveAll(o, 0, priced(600, 900)))
 		for _, step := range c.steps {
 			step(o)
 		}

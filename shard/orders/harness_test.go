@@ -1,8 +1,10 @@
 package orders
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -113,10 +115,48 @@ func upTo(b ledger.CartBenefit) ledger.CartBenefit {
 	return b
 }
 
-// hold returns a HoldOrder for the customer ann.
+// hold returns a HoldOrder for the customer ann, whose total leaves her 1,000 to pay for each benefit, and 1,000 more.
 func hold(order string, revision uint64, benefits ...ledger.CartBenefit) ledger.Command {
 	c := whole(ledger.OpHoldOrder, order, revision)
 	c.Order.Benefits, c.TTL, c.Attributes = benefits, ttl, []ledger.Attribute{{Name: "customer", Value: "ann"}}
+
+	total := int64(1000)
+	for _, b := range benefits {
+		total += b.Amount + 1000
+	}
+	c.Order.Total, c.Order.Currency = &total, "BRL"
+
+	if slices.ContainsFunc(benefits, func(b ledger.CartBenefit) bool { return b.Quote != nil && len(b.Quote.Lines) > 0 }) {
+		return withLines(c)
+	}
+	return c
+}
+
+// reserveAll returns the HoldOrder of a saga, which has no total, and so makes reservations.
+func reserveAll(order string, revision uint64, benefits ...ledger.CartBenefit) ledger.Command {
+	c := hold(order, revision, benefits...)
+	c.Order.Total, c.Order.Currency, c.Order.Lines = nil, "", nil
+	return c
+}
+
+// withLines gives a HoldOrder the lines that its quotes name, and one line for the rest of its total.
+func withLines(c ledger.Command) ledger.Command {
+	cart := c.Order
+	rest := ledger.PricedLine{ID: "rest", Quantity: 1, Price: *cart.Total}
+
+	for _, b := range cart.Benefits {
+		for _, quoted := range cmp.Or(b.Quote, &ledger.Quote{}).Lines {
+			i := slices.IndexFunc(cart.Lines, func(l ledger.PricedLine) bool { return l.ID == quoted.ID })
+			if i < 0 {
+				i = len(cart.Lines)
+				cart.Lines = append(cart.Lines, ledger.PricedLine{ID: quoted.ID, Quantity: quoted.Quantity})
+			}
+			cart.Lines[i].Price += quoted.Amount
+			rest.Price -= quoted.Amount
+		}
+	}
+
+	cart.Lines = append(cart.Lines, rest)
 	return c
 }
 

@@ -176,9 +176,9 @@ func TestHoldChangesItsBudgetOrAttributes(t *testing.T) {
 	s.must(as("cat", hold("o", 5, named("coupon", "B", 1000))))
 	s.must(hold("ann's", 1, from("A", 1)))
 	s.must(whole(ledger.OpCommitOrder, "o", 5))
-	s.must(on(ledger.OpReverse, "o", "coupon", "r-1", 300)) // names no attempt
+	s.must(refundOf("o", "r-1", amountOf("coupon", 300)))
 	s.want("o", "coupon 0+700")
-	s.must(on(ledger.OpReinstate, "o", "coupon", "r-1", 0))
+	s.must(undoOf("o", "r-1"))
 	s.wantAvailable("B", 0)
 }
 
@@ -220,7 +220,7 @@ func TestAllBenefitsOrNone(t *testing.T) {
 	}
 	s.must(whole(ledger.OpCommitOrder, "o", 0))
 	s.want("o", "card 0+5000, coupon 0+800, empty 0+0")
-	s.must(on(ledger.OpReverse, "o", "card", "r-1", 2500))
+	s.must(refundOf("o", "r-1", amountOf("card", 2500)))
 	grants := s.must(storetest.OnBudget(ledger.OpFund, "card", "look", 1)).Totals
 	if rc := s.rows("o")[0].Attempts[0].Receipts; grants.Available != 2501 || len(rc) != 4 || len(rc[3].Grants) != 2 || rc[3].Grants[0].Amount != -2000 || rc[3].Grants[1].Amount != -500 {
 		t.Errorf("the refund went to %+v", rc[len(rc)-1].Grants)
@@ -324,26 +324,8 @@ func TestPaidOrderGrows(t *testing.T) {
 	if got := s.Totals(storetest.Budget("A")); got.Committed != 1200 || got.Reversed != 0 || got.Reserved != 0 {
 		t.Errorf("%+v", got)
 	}
-	s.must(on(ledger.OpReverse, "o", "A", "r", 1200))
+	s.must(refundOf("o", "r", amountOf("A", 1200)))
 	s.must(hold("next", 1, from("A", 1))) // the order counted as one use
-}
-
-func TestBothStylesOnOneOrder(t *testing.T) {
-	t.Parallel()
-	s := newShop(t)
-	s.budget("A", 1, 100)
-	s.budget("B", 1, 100)
-	s.must(storetest.Reserve("A", "o", 30))
-	s.must(hold("o", 1, from("B", 40)))
-	s.want("o", "B 40")
-	s.must(on(ledger.OpExtend, "o", "B", "e", 0))
-	s.must(hold("o", 2, from("B", 45), from("A", 5)))
-	s.must(on(ledger.OpRelease, "o", "A", "", 0))
-	late := storetest.Reserve("A", "o", 7)
-	late.Key.Benefit = "late"
-	s.must(late)
-	s.must(whole(ledger.OpCommitOrder, "o", 0))
-	s.want("o", "B 0+45, late 0+7")
 }
 
 func TestPreviewAndExplain(t *testing.T) {

@@ -110,7 +110,7 @@ func TestLargeCarrierGivesUpTheOrderRow(t *testing.T) {
 
 	const refunds = 60
 	for i := range refunds {
-		s.must(on(ledger.OpReverse, "o", "A", fmt.Sprint(strings.Repeat("r", 125), i), 1))
+		s.must(refundOf("o", fmt.Sprint(strings.Repeat("r", 125), i), amountOf("A", 1)))
 	}
 
 	s.wantPlace("o", underOwnKey)
@@ -144,7 +144,7 @@ func TestOrderRowOfFormat4KeepsItsKey(t *testing.T) {
 	s := openShop(t, storetest.OpenSaved(t, "testdata/row-format-4.gz"))
 	s.wantPlace("o", underOwnKey)
 
-	s.must(hold("o", 2, from("A", 6)))
+	s.must(reserveAll("o", 2, from("A", 6)))
 	s.wantPlace("o", underOwnKey)
 }
 

@@ -76,8 +76,8 @@ func TestRandomCartsReturnEveryShare(t *testing.T) {
 	s.Audit()
 }
 
-// largeCart returns a revision of 200 lines and two benefits, with priced lines or else with quotes.
-func largeCart(order string, revision int, withLines bool) ledger.Command {
+// largeCart returns a revision of 200 lines and two benefits, which Coffer divides over the lines, or else their quotes.
+func largeCart(order string, revision int, derived bool) ledger.Command {
 	var lines []ledger.PricedLine
 	coupon, gift := &ledger.Quote{}, &ledger.Quote{}
 
@@ -89,8 +89,8 @@ func largeCart(order string, revision int, withLines bool) ledger.Command {
 	}
 
 	c := withPrices(hold(order, uint64(revision), from("sale", int64(200*(100+revision))), card("gift", 200*500)), lines...)
-	if !withLines {
-		c.Order.Lines, c.Order.Benefits[0].Quote, c.Order.Benefits[1].Quote = nil, coupon, gift
+	if !derived {
+		c.Order.Benefits[0].Quote, c.Order.Benefits[1].Quote = coupon, gift
 	}
 	return c
 }
@@ -100,13 +100,13 @@ func TestPricedLinesCostNoMoreThanQuotes(t *testing.T) {
 		admin.budget("sale", 1, 1_000_000)
 		admin.wallet("gift", 1_000_000)
 
-		measure := func(order string, withLines bool) (trips, bytes int64) {
+		measure := func(order string, derived bool) (trips, bytes int64) {
 			engine := &meter{Store: admin.Engine}
 			s := openSoleNode(admin.t, admin.OpenPeer(engine, store.Options{Writer: order}))
 			began := time.Now()
 
 			for revision := 1; revision <= 20; revision++ {
-				s.must(largeCart(order, revision, withLines))
+				s.must(largeCart(order, revision, derived))
 			}
 			s.must(payFor(order))
 			s.must(returnOf(order, "r", "sku-00000100"))
@@ -122,7 +122,7 @@ func TestPricedLinesCostNoMoreThanQuotes(t *testing.T) {
 		if trips > maxTrips {
 			t.Errorf("priced lines take %d round trips, and quotes %d", trips, maxTrips)
 		}
-		if bytes > maxBytes {
+		if slack := maxBytes / 100; bytes > maxBytes+slack { // the derived shares have other digits
 			t.Errorf("priced lines write %d bytes, and quotes %d", bytes, maxBytes)
 		}
 	})

@@ -89,7 +89,7 @@ func TestOneEventPerChangeOfAnOrder(t *testing.T) {
 		s.must(c)
 	}
 	s.wantEvents("o", "order.released 1 : A 10, B 5", "order.paid 3 : A 8", "order.paid 5 p2: A 12")
-	s.wantEvents("empty", "order.paid 1 : ", "order.refunded 1 r: ", "order.refund_undone 1 r: ")
+	s.wantEvents("empty", "order.paid 1 : ", "order.refunded 1 r: ", "order.owed 1 : ", "order.refund_undone 1 r: ", "order.owed 1 : ")
 
 	for _, f := range []event.Filter{{}, {Types: []string{"coffer.*"}}, {Tenant: "other", Types: event.MilestoneTypes()}} {
 		if got := s.milestones(f); len(got) > 0 {
@@ -107,7 +107,7 @@ func TestOneEventPerDecidedPayment(t *testing.T) {
 	s := newBasketShop(t)
 	s.must(hold("o", 1, from("A", 10)))
 	for i, result := range []payment.Result{payment.ResultFailed, payment.ResultSucceeded} {
-		r := payment.Request{Tenant: tenant, ID: fmt.Sprint("p", i), Order: "o", Amount: 90, Currency: "BRL", Channel: "bank"}
+		r := payment.Request{Tenant: tenant, ID: fmt.Sprint("p", i), Order: "o", Revision: 1, Amount: 90, Currency: "BRL", Channel: "bank"}
 		if _, err := s.Due.StartPayment(t.Context(), r.Normalize()); err != nil {
 			t.Fatal(err)
 		}
@@ -172,7 +172,8 @@ func (s *shop) partitionsOf(prefix string) map[uint64]bool {
 
 func (s *shop) failPayment(id string) {
 	s.t.Helper()
-	r := payment.Request{Tenant: tenant, ID: "failed-" + id, Order: id, Amount: 90, Currency: "BRL", Channel: "bank"}
+	revision := s.must(ledger.ResumeOrder(tenant, id)).Order.Revision
+	r := payment.Request{Tenant: tenant, ID: "failed-" + id, Order: id, Revision: revision, Amount: 90, Currency: "BRL", Channel: "bank"}
 	_, err := s.Due.StartPayment(s.t.Context(), r.Normalize())
 	s.check(err)
 

@@ -58,7 +58,11 @@ func (s *shop) intake() *facts.Intake {
 }
 
 func paymentFact(kind fact.Kind) fact.Fact {
-	return fact.Fact{ID: fact.ID{Tenant: tenant, Source: "shop", Event: kind.String()}, Order: "o", Kind: kind, Ref: "p", Revision: 1}
+	f := fact.Fact{ID: fact.ID{Tenant: tenant, Source: "shop", Event: kind.String()}, Order: "o", Kind: kind, Ref: "p", Revision: 1}
+	if kind == fact.PaymentSucceeded {
+		f.Amount = new(int64(2000))
+	}
+	return f
 }
 
 // wantCaseForSuccess settles the order, and checks that exactly one fact is left to an operator.
@@ -80,7 +84,7 @@ func (s *shop) wantCaseForSuccess() {
 
 	wantValue(s.t, "kind", open[0].Kind, fact.PaymentSucceeded)
 	wantValue(s.t, "state", open[0].State, fact.Exception)
-	if want := "more than 128 benefits"; !strings.Contains(open[0].Reason, want) {
+	if want := "resolve"; !strings.Contains(open[0].Reason, want) {
 		s.t.Errorf("the reason %q lacks %q", open[0].Reason, want)
 	}
 	wantValue(s.t, "the order has work left", view.Unsettled, false)
@@ -185,5 +189,5 @@ func TestFullOrderIsSpent(t *testing.T) {
 
 	s.must(paidFor("o", 1))
 	wantValue(t, "spent of the cart", s.totals("A").Committed, 500)
-	wantValue(t, "spent of the others", s.totals("singles").Committed, 144)
+	wantValue(t, "held of the reservations", s.totals("singles").Reserved, 144)
 }

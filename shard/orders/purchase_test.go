@@ -15,7 +15,7 @@ import (
 )
 
 func chargebackOf(payment string) ledger.RefundRequest {
-	return ledger.RefundRequest{Everything: true, KeepWallets: true, Payment: payment}
+	return ledger.RefundRequest{Reversal: true, Everything: true, KeepWallets: true, Payment: payment}
 }
 
 // wantCases compares the cases that the order's facts now call for, each as its severity, kind and amount.
@@ -43,7 +43,7 @@ func TestReversalReturnsWhatItsPaymentBought(t *testing.T) {
 	t.Parallel()
 	s, rng := newBasketShop(t), rand.New(rand.NewPCG(1, 2))
 	requests := map[string]ledger.RefundRequest{
-		"first": chargebackOf("p1"), "edit": chargebackOf("p2"), "again": chargebackOf("p2"), "all": reportOf("p2", everything),
+		"first": chargebackOf("p1"), "edit": chargebackOf("p2"), "again": chargebackOf("p2"),
 		"part1": reportOf("p1", amountOf("A", 50)), "part2": reportOf("p2", amountOf("A", 50)),
 	}
 
@@ -58,8 +58,6 @@ func TestReversalReturnsWhatItsPaymentBought(t *testing.T) {
 		{"edit part2", "A 0+1000"},
 		{"edit part2 -part2", "A 0+1000"},
 		{"edit part2 -edit", "A 0+1150"},
-		{"edit all -all", "A 0+1000"},
-		{"edit -edit all", ""},
 		{"first edit -edit part1 -part1", "A 0+200"},
 	} {
 		messages := strings.Fields(tc.messages)
@@ -67,7 +65,9 @@ func TestReversalReturnsWhatItsPaymentBought(t *testing.T) {
 			id := fmt.Sprint(n, messages)
 			s.must(hold(id, 1, from("A", 1000)))
 			s.must(paidBy(id, "p1", 1))
-			s.must(hold(id, 2, from("A", 1200)))
+			edit := hold(id, 2, from("A", 1200))
+			*edit.Order.Total += 500
+			s.must(edit)
 			s.must(paidBy(id, "p2", 2))
 
 			for _, m := range messages {

@@ -112,7 +112,7 @@ func (s *shop) wantStatus(id string, want ledger.State) *order.Summary {
 func TestRejectedRefundMovesNothing(t *testing.T) {
 	t.Parallel()
 	s := newBasketShop(t)
-	s.refused(ledger.ReservationNotFound, refundOf("o", "r", reportOf("p", everything)))
+	s.refused(ledger.ReservationNotFound, refundOf("o", "r", reportOf("p", unitsOf("socks", 1))))
 	s.must(hold("o", 1, basketBenefits()...))
 	s.refused(ledger.IllegalState, refundOf("o", "r", everything))
 	s.must(paidBy("o", "p", 1))
@@ -162,21 +162,15 @@ func TestRefundReportsInAnyOrder(t *testing.T) {
 	t.Parallel()
 	s, rng := newBasketShop(t), rand.New(rand.NewPCG(1, 2))
 	requests := map[string]ledger.RefundRequest{
-		"socks": unitsOf("socks", 3), "again": unitsOf("socks", 3), "all": everything, "all2": everything,
-		"dispute": {Everything: true, KeepWallets: true},
+		"socks": unitsOf("socks", 3), "again": unitsOf("socks", 3), "dispute": chargebackOf("p"),
 	}
 	const withoutSocks = "A 0+90, card 0+140, free 0+0"
 	for _, tc := range []struct{ messages, want string }{
 		{"socks -socks", basketPaid},
 		{"socks -socks again", withoutSocks},
-		{"socks -socks all", ""},
-		{"socks all -all", withoutSocks},
-		{"all -all all2", ""},
-		{"socks -socks all -all all2 -all2", basketPaid},
 		{"socks dispute", "card 0+140"},
 		{"socks -socks dispute", "card 0+200"},
 		{"socks dispute -dispute", withoutSocks},
-		{"all -all dispute", "card 0+200"},
 	} {
 		for n := range 10 {
 			messages := strings.Fields(tc.messages + " pay")
@@ -210,12 +204,12 @@ func TestRefundOfADuplicatePayment(t *testing.T) {
 	for first, second := range map[string]string{"p": "twin", "twin": "p"} {
 		s.buyBasket(first)
 		s.must(paidBy(first, "twin", 1))
-		s.wantRefund(refundOf(first, "1", reportOf(first, everything)), ledger.RefundApplied, "")
+		s.wantRefund(refundOf(first, "1", chargebackOf(first)), ledger.RefundApplied, "")
 		if note := s.wantStatus(first, ledger.StateCommitted).Order.Note; note != "" {
 			t.Errorf("the problem remains: %s", note)
 		}
-		s.must(refundOf(first, "2", reportOf(second, everything)))
-		s.want(first, "")
+		s.must(refundOf(first, "2", chargebackOf(second)))
+		s.want(first, "card 0+200")
 	}
 }
 
@@ -226,7 +220,7 @@ func TestRefundSurvivesACrashAfterEveryStep(t *testing.T) {
 		for n, interrupted := 1, true; interrupted; n++ {
 			id := fmt.Sprint(scanner, n)
 			s.buyBasket(id)
-			s.must(hold(id, 2, named("edit", "B", 5)))
+			s.must(hold(id, 2, append(basketBenefits(), named("edit", "B", 5))...))
 			interrupted = false
 			for i, c := range []ledger.Command{refundOf(id, "r", everything), undoOf(id, "r")} {
 				interrupted = s.crashAfter(n, c) || interrupted
@@ -239,7 +233,7 @@ func TestRefundSurvivesACrashAfterEveryStep(t *testing.T) {
 				s.want(id, []string{"", basketPaid}[i])
 			}
 			const all = ": A 100, B 30, card 200, free 0"
-			s.wantEvents(id, "order.paid 1 p"+all, "order.refunded 1 r"+all, "order.refund_undone 1 r"+all)
+			s.wantEvents(id, "order.paid 1 p"+all, "order.refunded 1 r"+all, "order.owed 1 : ", "order.refund_undone 1 r"+all, "order.owed 1 : ")
 		}
 	}
 }

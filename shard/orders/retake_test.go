@@ -22,7 +22,9 @@ func TestStandInsSurviveACrashAfterEveryStep(t *testing.T) {
 		s.must(hold(id, 1, itemized(named("x", "A", 0), 1, 6, 1, 4), named("y", "B", 20), named("z", "C", 30)))
 		s.must(paidBy(id, "p1", 1))
 		s.must(refundOf(id, "r", everything))
-		s.must(hold(id, 2, named("x", "B", 1), named("y", "C", 2), named("z", "A", 3)))
+		edit := hold(id, 2, named("x", "B", 1), named("y", "C", 2), named("z", "A", 3))
+		edit.Order.Lines = []ledger.PricedLine{{ID: "hat", Quantity: 1, Price: *edit.Order.Total}}
+		s.must(edit)
 		s.must(paidBy(id, "p2", 2))
 
 		interrupted = s.crashAfter(n, undoOf(id, "r"))
@@ -45,10 +47,7 @@ func TestSharesOfAReversalReadTogether(t *testing.T) {
 	for i := range ledger.MaxCartBenefits {
 		cart = append(cart, itemized(named(fmt.Sprint("b", i), "sale", 0), 1, 1, 1, 1))
 	}
-	priced := hold("o", 1, cart...)
-	priced.Order.Total, priced.Order.Currency = new(int64(100)), "BRL"
-
-	s.must(priced)
+	s.must(hold("o", 1, cart...))
 	s.must(paidBy("o", "p1", 1))
 	s.must(refundOf("o", "back", ledger.RefundRequest{Reversal: true, Everything: true, Payment: "p1"}))
 	s.wantAvailable("sale", 100)

@@ -32,18 +32,17 @@ func TestRepeatedCommitSpendsNothingNew(t *testing.T) {
 		revision      uint64
 		want          string
 	}{
-		"added by a revision":   {holdA, addB, "p", 0, "A 0+10, B 20"},
-		"added by a reserve":    {holdA, reserveB, "p", 1, "A 0+10, B 20"},
-		"revised since":         {holdA, addB, "p", 1, "A 0+10, B 20"},
-		"only a revision":       {holdA, reserveB, "", 1, "A 0+10, B 20"},
-		"never held as a cart":  {reserveA, reserveB, "p", 0, "A 0+10, B 20"},
-		"paid an empty cart":    {func(o string) { s.must(hold(o, 0)) }, holdA, "p", 0, "A 10"},
-		"was already committed": {func(o string) { holdA(o); s.must(on(ledger.OpCommit, o, "A", "", 0)) }, addB, "p", 0, "A 0+10, B 20"},
-		"refunded and held":     {holdA, func(o string) { s.must(on(ledger.OpReverse, o, "A", "r", 10)); holdA(o) }, "p", 0, "A 10"},
+		"added by a revision":  {holdA, addB, "p", 0, "A 0+10, B 20"},
+		"added by a reserve":   {holdA, reserveB, "p", 1, "A 0+10, B 20"},
+		"revised since":        {holdA, addB, "p", 1, "A 0+10, B 20"},
+		"only a revision":      {holdA, reserveB, "", 1, "A 0+10, B 20"},
+		"never held as a cart": {reserveA, reserveB, "p", 0, "A 0+10, B 20"},
+		"paid an empty cart":   {func(o string) { s.must(hold(o, 0)) }, holdA, "p", 0, "A 10"},
+		"refunded and held":    {holdA, func(o string) { s.must(refundOf(o, "r", everything)); holdA(o) }, "p", 0, "A 10"},
 		"paid again in between": {holdA, func(o string) {
 			addB(o)
 			s.must(pay(o, "q", 0))
-			s.must(hold(o, 0, named("C", "B", 5)))
+			s.must(hold(o, 0, from("A", 10), from("B", 20), named("C", "B", 5)))
 		}, "p", 0, "A 0+10, B 0+20, C 5"},
 	} {
 		tc.before(o)

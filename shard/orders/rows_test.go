@@ -37,13 +37,13 @@ func TestCartsShareRowsFromFormat5(t *testing.T) {
 	s.wantRows(schema.TableExpiry, 2)
 
 	s.Clock.Advance(5 * time.Minute)
-	s.must(hold("o", 2, card("W", 8), from("A", 6)))
+	s.must(reserveAll("o", 2, card("W", 8), from("A", 6)))
 	s.wantRows(schema.TableHistory, 0)
 	s.wantRows(schema.TableExpiry, 3)
 	s.Audit()
 
-	s.must(paidFor("o", 1))
-	s.want("o", "A 1+5, W 1+7") // the rest is held for revision 2
+	s.must(paidFor("o", 2))
+	s.want("o", "A 0+6, W 0+8")
 	s.Audit()
 }
 

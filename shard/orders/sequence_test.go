@@ -25,11 +25,11 @@ func TestOneCallEqualsSingleCalls(t *testing.T) {
 		want string
 	}{
 		"a revision removes an earlier reserve": {func(o string) []ledger.Command {
-			return []ledger.Command{hold(o, 1, from("A", 100)), reserve(o, "x", "A", 50), hold(o, 2, from("A", 200)), whole(ledger.OpCommitOrder, o, 2)}
+			return []ledger.Command{reserveAll(o, 1, from("A", 100)), reserve(o, "x", "A", 50), reserveAll(o, 2, from("A", 200)), whole(ledger.OpCommitOrder, o, 2)}
 		}, "A 0+200"},
 		"a commit follows a cart in two budgets": {func(o string) []ledger.Command {
 			return []ledger.Command{
-				hold(o, 1, from("A", 100), from("B", 100)), reserve(o, "x", "B", 50), hold(o, 2, from("A", 200), from("B", 50)),
+				reserveAll(o, 1, from("A", 100), from("B", 100)), reserve(o, "x", "B", 50), reserveAll(o, 2, from("A", 200), from("B", 50)),
 				reserve(o, "y", "B", 30), reserve(o, "z", "A", 7), on(ledger.OpRelease, o, "y", "", 0), whole(ledger.OpCommitOrder, o, 2),
 			}
 		}, "A 0+200, B 0+50, z 0+7"},

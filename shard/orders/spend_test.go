@@ -62,7 +62,7 @@ func TestPaidPartKeepsItsHolds(t *testing.T) {
 	s := newShop(t)
 	s.budget("A", 1, 100)
 	s.must(hold("o", 1, from("A", 10)))
-	r := payment.Request{Tenant: tenant, ID: "p", Order: "o", Part: "card", Parts: 2, Amount: 50, Currency: "BRL", Channel: "acme"}.Normalize()
+	r := payment.Request{Tenant: tenant, ID: "p", Order: "o", Revision: 1, Part: "card", Parts: 2, Amount: 50, Currency: "BRL", Channel: "acme"}.Normalize()
 	if _, err := s.Due.StartPayment(t.Context(), r); err != nil {
 		t.Fatal(err)
 	}

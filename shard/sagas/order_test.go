@@ -113,7 +113,7 @@ func TestResultOfACommitOmitsALaterEdit(t *testing.T) {
 	n := newNode(t, st, &services{}, func(next sagas.Executor) sagas.Executor {
 		next = orders.New(next, st.Store)
 		for _, cart := range [][]ledger.CartBenefit{{benefit("a", 700)}, {benefit("a", 900), benefit("b", 100)}} {
-			hold.Order = &ledger.OrderCommand{Benefits: cart}
+			hold.Order = &ledger.OrderCommand{Benefits: cart, Total: new(5000 * int64(len(cart))), Currency: "BRL"}
 			if err := next.DoAll(t.Context(), []ledger.Command{hold})[0].Err; err != nil {
 				t.Fatal(err)
 			}

@@ -6,18 +6,19 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/account"
+	"github.com/coffer-ledger/coffer/ledger/internal/basket"
 )
 
 // Scripts have no archive. A discount of 10 and a payment of 90 have bought the first revision.
 func TestEditBesideAnArchivedBenefit(t *testing.T) {
 	benefits := Benefits{{Key: ledger.OrderKey{Benefit: "coupon"}, Archive: 1}}
 	h := History{Accepted: 1, Decided: 1, Revisions: []Revision{{
-		Number: 1, Price: &account.Price{Total: 100, Currency: "USD", Due: 90},
+		Number: 1, Price: &account.Price{Total: 100, Currency: "USD", Due: 90}, Basket: oneLine(90, 10),
 		Costs: []Cost{{Benefit: "coupon", Attempt: 1, Amount: 10, State: Spent}},
 	}}}
 	Settle(&h, benefits).RecordSpent("p1", 1, "")
 
-	Accept(h.Standing(benefits), Revision{Number: 2, Price: &account.Price{Total: 120, Currency: "USD"}})
+	Accept(h.Standing(benefits), Revision{Number: 2, Price: &account.Price{Total: 120, Currency: "USD"}, Basket: oneLine(120, 0)})
 	if due := h.Standing(benefits).Bill(time.Time{}).Due; due != nil {
 		t.Errorf("%d is due, although the discount is unknown", *due)
 	}
@@ -32,7 +33,7 @@ func TestEditBesideAnArchivedBenefit(t *testing.T) {
 func TestReversalBesideAnArchivedBenefitLeavesReview(t *testing.T) {
 	benefits := Benefits{{Key: ledger.OrderKey{Benefit: "coupon"}, Archive: 1}}
 	h := History{Accepted: 1, Decided: 1, Revisions: []Revision{{
-		Number: 1, Price: &account.Price{Total: 100, Currency: "USD", Due: 90},
+		Number: 1, Price: &account.Price{Total: 100, Currency: "USD", Due: 90}, Basket: oneLine(90, 10),
 		Costs: []Cost{{Benefit: "coupon", Attempt: 1, Amount: 10, State: Spent}},
 	}}}
 	Settle(&h, benefits).RecordSpent("p", 1, "")
@@ -52,4 +53,11 @@ func TestReversalBesideAnArchivedBenefitLeavesReview(t *testing.T) {
 	if got := h.Standing(benefits).Bill(time.Time{}).Verdict; got != ledger.VerdictShip {
 		t.Errorf("verdict = %d, want %d", got, ledger.VerdictShip)
 	}
+}
+
+// oneLine returns the lines of a total alone, with the shares of the customer's money and of the coupon.
+func oneLine(money, coupon int64) *Basket {
+	payers := []basket.Payer{{Kind: basket.Money}, {Benefit: "coupon", Kind: basket.Discount}}
+	lines := []basket.Line{{ID: "order", Quantity: 1, Shares: []int64{money, coupon}}}
+	return &Basket{Table: basket.Table{Payers: payers, Lines: lines}, Refunded: make([]int64, len(payers))}
 }
