@@ -11,7 +11,6 @@ import (
 // callsOnOrder names the call that does for an order what a command does for a reservation.
 var callsOnOrder = map[ledger.Op]string{
 	ledger.OpReserve:   "send the next revision with HoldOrder (coffer order hold)",
-	ledger.OpExtend:    "send the cart again with HoldOrder or HoldCart, which renews its holds (coffer order hold)",
 	ledger.OpCommit:    "report the payment with CommitOrder (coffer order commit)",
 	ledger.OpReclaim:   "report the payment with CommitOrder (coffer order commit), or repair the order's case (coffer case repair)",
 	ledger.OpRelease:   "send a revision without it with HoldOrder, or cancel the order with ReleaseOrder (coffer order release)",
@@ -19,13 +18,12 @@ var callsOnOrder = map[ledger.Op]string{
 	ledger.OpReinstate: "undo the refund with RefundOrder (coffer order refund --undo)",
 }
 
-// IsOnlyForReservations reports whether c is a command on one benefit that an order refuses. Its own steps are not, and nor is
-// what Coffer sends to end or extend a hold.
+// IsOnlyForReservations reports whether c is a command on one benefit that an order refuses. Its own steps are not, and nor
+// are the commands that only change when a hold ends.
 func IsOnlyForReservations(c *ledger.Command) bool {
 	_, hasCall := callsOnOrder[c.Op]
-	endsRevokedHold := c.Op == ledger.OpRelease && c.ID == ownid.Revocation
-	awaitsPayment := c.Op == ledger.OpExtend && ownid.OfExtension(c.ID)
-	return hasCall && c.Step == nil && !endsRevokedHold && !awaitsPayment
+	actsAsExpiry := c.Op == ledger.OpRelease && ownid.Lapses(c.ID)
+	return hasCall && c.Step == nil && !actsAsExpiry
 }
 
 // CheckSingle rejects a new command on one benefit of an order. If the coupon of 10 in a cart of 100 were reversed alone, the

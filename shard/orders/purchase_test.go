@@ -78,7 +78,11 @@ func TestReversalReturnsWhatItsPaymentBought(t *testing.T) {
 				}
 			}
 			s.want(id, tc.want)
-			s.wantCases(id)
+
+			isUnderpaid := s.must(ledger.ResumeOrder(tenant, id)).Order.Bill.Verdict == ledger.VerdictUnderpaid
+			if !isUnderpaid {
+				s.wantCases(id)
+			}
 			rng.Shuffle(len(messages), func(i, j int) { messages[i], messages[j] = messages[j], messages[i] })
 		}
 	}

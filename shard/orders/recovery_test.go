@@ -34,7 +34,7 @@ func TestRecoveryAfterEveryStep(t *testing.T) {
 				t.Fatalf("the scanner completed %d changes, %v", n, err)
 			}
 		},
-		"extend": func(id string, _ ledger.Command) { s.must(on(ledger.OpExtend, id, "A", "payment:1", 0)) }, // as for a payment in flight
+		"extend": func(id string, _ ledger.Command) { s.must(on(ledger.OpExtend, id, "A", "e", 0)) },
 		"commit": func(id string, _ ledger.Command) { s.must(whole(ledger.OpCommitOrder, id, 0)) },
 	}
 	for _, tc := range []struct {

@@ -10,10 +10,9 @@ import (
 )
 
 var (
-	fact      = regexp.MustCompile(`^fact:([^/]+/.|[0-9a-f]{64}$)`)
-	revision  = regexp.MustCompile(`^revision [0-9]+( (refund|undo) [0-9]+)?( quote| #[0-9]+)?$`)
-	repair    = regexp.MustCompile(`^case:[A-Z_]+/.`)
-	extension = regexp.MustCompile(`^payment:[0-9]+$`)
+	fact     = regexp.MustCompile(`^fact:([^/]+/.|[0-9a-f]{64}$)`)
+	revision = regexp.MustCompile(`^revision [0-9]+( (refund|undo) [0-9]+)?( quote| #[0-9]+)?$`)
+	repair   = regexp.MustCompile(`^case:[A-Z_]+/.`)
 )
 
 // Revocation is the ID of the release that ends a hold of a revoked gift card.
@@ -34,6 +33,3 @@ func OfRepair(id string) bool { return repair.MatchString(id) }
 
 // OfRepairOf reports whether id is that of the repair of a case of the named kind.
 func OfRepairOf(kind, id string) bool { return OfRepair(id) && strings.HasPrefix(id, "case:"+kind+"/") }
-
-// OfExtension reports whether id is that of an extension of a hold whose payment is in flight.
-func OfExtension(id string) bool { return extension.MatchString(id) }

@@ -77,7 +77,7 @@ ledger/kv/memkv: ledger/kv
 ledger/kv/pgkv: ledger/kv ledger/kv/internal/limits
 ledger/kv/testengine: ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/fdbkv ledger/kv/pgkv
 ledger/money: ledger
-ledger/order: ledger ledger/casefile ledger/event ledger/internal/account ledger/internal/basket ledger/internal/revision ledger/money
+ledger/order: ledger ledger/casefile ledger/event ledger/internal/account ledger/internal/basket ledger/internal/ownid ledger/internal/revision ledger/money
 ledger/payment: ledger ledger/casefile ledger/fact ledger/internal/account ledger/internal/revision ledger/money
 ledger/queue: ledger
 ledger/region: ledger ledger/casefile ledger/coupon ledger/money
@@ -114,7 +114,7 @@ ledger/store/internal/usage: ledger ledger/event ledger/kv ledger/store/db ledge
 ledger/store/internal/vault: ledger/kv ledger/store/db ledger/store/schema
 ledger/store/limits: ledger ledger/approval ledger/kv ledger/region ledger/store/approvals ledger/store/db ledger/store/internal/catalog ledger/store/internal/exceptions ledger/store/schema
 ledger/store/lists: ledger ledger/event ledger/kv ledger/store/calls ledger/store/db ledger/store/internal/catalog ledger/store/internal/charges ledger/store/internal/hints ledger/store/internal/history ledger/store/internal/sums ledger/store/internal/tally ledger/store/outbox ledger/store/schema ledger/store/views
-ledger/store/migrate: ledger ledger/casefile ledger/fact ledger/kv ledger/store/cases ledger/store/cluster ledger/store/db ledger/store/internal/books ledger/store/internal/charges ledger/store/internal/history ledger/store/internal/sums ledger/store/outbox ledger/store/queues ledger/store/schema ledger/store/views
+ledger/store/migrate: ledger ledger/casefile ledger/difference ledger/fact ledger/internal/account ledger/internal/revision ledger/kv ledger/store/cases ledger/store/cluster ledger/store/db ledger/store/internal/books ledger/store/internal/charges ledger/store/internal/history ledger/store/internal/sums ledger/store/outbox ledger/store/queues ledger/store/schema ledger/store/views
 ledger/store/outbox: ledger ledger/casefile ledger/coupon ledger/event ledger/internal/revision ledger/kv ledger/store/cases ledger/store/db ledger/store/internal/bundles ledger/store/internal/reasons ledger/store/schema
 ledger/store/payments: ledger ledger/approval ledger/casefile ledger/difference ledger/event ledger/fact ledger/internal/account ledger/internal/revision ledger/kv ledger/payment ledger/queue ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/internal/history ledger/store/internal/review ledger/store/queues ledger/store/schema
 ledger/store/privacy: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga ledger/store/calls ledger/store/db ledger/store/internal/charges ledger/store/internal/hints ledger/store/internal/reasons ledger/store/lists ledger/store/schema ledger/store/views

@@ -37,7 +37,7 @@ type Order struct {
 	Refund         orderRefund         `cmd:"" group:"Chargebacks and your own pricing:" aliases:"reverse" help:"Refund amounts to benefits of an order, or a reservation."`
 
 	Reserve   orderReserve   `cmd:"" group:"Reservations:" help:"Hold money for an order that you keep yourself."`
-	Extend    orderExtend    `cmd:"" group:"Reservations:" help:"Extend a reservation's hold."`
+	Extend    orderExtend    `cmd:"" group:"Reservations:" help:"Extend one hold, also that of an order."`
 	Reclaim   orderReclaim   `cmd:"" group:"Reservations:" help:"Spend a reservation that was released or expired."`
 	Reinstate orderReinstate `cmd:"" group:"Reservations:" help:"Undo a reservation's refund that was itself cancelled."`
 	Resolve   orderResolve   `cmd:"" group:"Reservations:" help:"Determine the outcome of a command whose response was lost."`
