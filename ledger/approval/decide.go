@@ -27,7 +27,7 @@ func AdmitValue(now time.Time, p *Policy, cur *Request, incoming Request, v Valu
 	}
 	rule := p.ruleForValue(&incoming, v)
 
-	changesCurrent := cur != nil && (rule != nil || cur.State == Open && cur.Expires.After(now))
+	changesCurrent := cur != nil && (rule != nil || cur.IsWaiting(now))
 	if changesCurrent && cur.isForeignTo(&incoming.Command) {
 		return nil, keyTaken(incoming.Command.ID)
 	}
@@ -97,7 +97,7 @@ func (r *Request) submit(now time.Time, cur *Request) (*Request, *ledger.Rejecti
 	act, person := ActSubmitted, r.Command.By.Person
 	if cur != nil {
 		r.Version, r.Story = cur.Version+1, cur.Story
-		if cur.State == Open && cur.Expires.After(now) {
+		if cur.IsWaiting(now) {
 			act, r.Proposers = ActChanged, slices.Clone(cur.Proposers)
 		}
 	}

@@ -20,10 +20,8 @@ const outdated = "the campaign or wallet has changed since, and the request coul
 // checkOverwrite rejects incoming if it would lose a change. r is the stored request with its ID. If a request is returned,
 // it replaces r.
 func (r *Request) checkOverwrite(now time.Time, incoming *Request) (*Request, *ledger.Rejection) {
-	isWaiting := r.State == Open && r.Expires.After(now)
-
 	switch {
-	case !isWaiting:
+	case !r.IsWaiting(now):
 		return nil, nil
 
 	// Ana asks for an exception for Ann, and Cem for one for Bob. His request would take the place of hers.

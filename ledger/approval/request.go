@@ -240,3 +240,6 @@ func (r *Request) Check() error {
 	}
 	return nil
 }
+
+// IsWaiting reports whether the request is open, and has not expired at now.
+func (r *Request) IsWaiting(now time.Time) bool { return r.State == Open && r.Expires.After(now) }

@@ -161,7 +161,7 @@ func (r *run) anonymizeApproval(request *approval.Request) finding {
 	if proposed, removed := r.anonymizeProposal(request); removed != "" {
 		request.Redact(proposed)
 		f.text = strings.TrimSpace(f.text + "\n" + removed)
-		f.busy = request.State == approval.Open && request.Expires.After(r.db.Now())
+		f.busy = request.IsWaiting(r.db.Now())
 	}
 	return f
 }

@@ -150,7 +150,7 @@ func pendingMoneyStage() stage {
 }
 
 func (r *run) findPendingMoney(request *approval.Request) finding {
-	isOpen := request.State == approval.Open && request.Expires.After(r.db.Now())
+	isOpen := request.IsWaiting(r.db.Now())
 	if !r.erases() || r.task.IgnoreBalances || !isOpen {
 		return finding{}
 	}
