@@ -15554,7 +15554,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Extend:
     post:
-      description: Extend postpones the expiry of a reservation's hold. For an order, hold the cart again.
+      description: Extend postpones the expiry of one hold. It moves no money, and so also works for a benefit of an order.
       operationId: ReservationExtend
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -16685,7 +16685,7 @@ tags:
   - description: |-
       ReservationService spends budgets on the benefits of orders, such as coupons. PriceCart shows what a cart costs. HoldCart holds its benefits, which are then committed, released or left to expire. RefundOrder returns what was spent.
 
-      An order has priced lines. Only an order has a verdict, payments, facts and reconciliation. If you keep your own orders, use reservations instead: Reserve, Commit, Release and Reverse each move one amount. Use an id for an order or for reservations, not for both. A new command on one benefit of an order is rejected with ILLEGAL_STATE.
+      An order has priced lines. Only an order has a verdict, payments, facts and reconciliation. If you keep your own orders, use reservations instead: Reserve, Commit, Release and Reverse each move one amount. Use an id for an order or for reservations, not for both. An order rejects a new command that moves one of its benefits with ILLEGAL_STATE.
 
       Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id. The repeat moves no more money, and returns the order's current state, which may differ from the first response. HoldCart has no such key: each call replaces the cart, even if it arrives late.
 

@@ -1985,7 +1985,7 @@ class ReservationService(Service):
 
     An order has priced lines. Only an order has a verdict, payments, facts and reconciliation. If you keep your own
     orders, use reservations instead: Reserve, Commit, Release and Reverse each move one amount. Use an id for an
-    order or for reservations, not for both. A new command on one benefit of an order is rejected with
+    order or for reservations, not for both. An order rejects a new command that moves one of its benefits with
     ILLEGAL_STATE.
 
     Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id.
@@ -2858,7 +2858,7 @@ class ReservationService(Service):
         operation_id: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.ExtendResponse:
-        """Extend postpones the expiry of a reservation's hold. For an order, hold the cart again.
+        """Extend postpones the expiry of one hold. It moves no money, and so also works for a benefit of an order.
 
         attempt: The attempt number for this benefit. Defaults to 1.
 

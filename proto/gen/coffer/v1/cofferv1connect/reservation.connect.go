@@ -405,7 +405,7 @@ type ReservationServiceClient interface {
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
 	// Commit spends all or part of a reservation's hold. For an order, call CommitOrder.
 	Commit(context.Context, *v1.CommitRequest) (*v1.CommitResponse, error)
-	// Extend postpones the expiry of a reservation's hold. For an order, hold the cart again.
+	// Extend postpones the expiry of one hold. It moves no money, and so also works for a benefit of an order.
 	Extend(context.Context, *v1.ExtendRequest) (*v1.ExtendResponse, error)
 	// Release returns a reservation's hold to its budget. If Release arrives before Reserve, the Reserve is rejected. For
 	// an order, hold the cart again without the benefit, or call ReleaseOrder.
@@ -583,7 +583,7 @@ type ReservationServiceHandler interface {
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
 	// Commit spends all or part of a reservation's hold. For an order, call CommitOrder.
 	Commit(context.Context, *v1.CommitRequest) (*v1.CommitResponse, error)
-	// Extend postpones the expiry of a reservation's hold. For an order, hold the cart again.
+	// Extend postpones the expiry of one hold. It moves no money, and so also works for a benefit of an order.
 	Extend(context.Context, *v1.ExtendRequest) (*v1.ExtendResponse, error)
 	// Release returns a reservation's hold to its budget. If Release arrives before Reserve, the Reserve is rejected. For
 	// an order, hold the cart again without the benefit, or call ReleaseOrder.

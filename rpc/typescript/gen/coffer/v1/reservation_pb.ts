@@ -3971,7 +3971,7 @@ export const RowStatusSchema: GenEnum<RowStatus> = /*@__PURE__*/
  *
  * An order has priced lines. Only an order has a verdict, payments, facts and reconciliation. If you keep your own
  * orders, use reservations instead: Reserve, Commit, Release and Reverse each move one amount. Use an id for an order or
- * for reservations, not for both. A new command on one benefit of an order is rejected with ILLEGAL_STATE.
+ * for reservations, not for both. An order rejects a new command that moves one of its benefits with ILLEGAL_STATE.
  *
  * Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id. The
  * repeat moves no more money, and returns the order's current state, which may differ from the first response.
@@ -4213,7 +4213,7 @@ export const ReservationService: GenService<{
     output: typeof CommitResponseSchema;
   },
   /**
-   * Extend postpones the expiry of a reservation's hold. For an order, hold the cart again.
+   * Extend postpones the expiry of one hold. It moves no money, and so also works for a benefit of an order.
    *
    * @generated from rpc coffer.v1.ReservationService.Extend
    */
