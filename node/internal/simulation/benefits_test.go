@@ -24,7 +24,7 @@ const (
 // tooOld is a command whose outcome the shop cannot know, because the order was archived before it got a response.
 var tooOld = incident{name: "command after archiving"}
 
-// optionShopper pays with up-to amounts and store credit, takes a zero-cost perk, and may edit the paid order.
+// optionShopper pays with up-to amounts and store credit, takes a zero-cost perk, and may raise a reservation.
 type optionShopper struct {
 	*agent
 	*account
@@ -103,7 +103,9 @@ func (s *optionShopper) shop() {
 	var refused ledger.Code
 	if s.whole && len(held) > 0 {
 		s.note("carts with benefit options")
-		_, refused = send(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: s.order.GetRevision()}, ledger.Gone)
+		_, refused = send(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{
+			OrderId: s.id, Revision: s.order.GetRevision(), PaymentId: s.id + "-p", AmountMinor: s.order.DueMinor,
+		}, ledger.Gone)
 	}
 	for _, o := range held {
 		if s.whole {
@@ -115,7 +117,7 @@ func (s *optionShopper) shop() {
 		s.perk = s.perk || o.GetBudget() == perkBudget
 	}
 	for _, o := range held {
-		if o.GetBudget() != perkBudget && s.chance(50) {
+		if !s.whole && o.GetBudget() != perkBudget && s.chance(50) {
 			s.grow(o)
 		}
 		if s.chance(30) {
@@ -135,7 +137,7 @@ func (s *optionShopper) hold(r *cofferv1.ReserveRequest, attributes map[string]s
 		BenefitKey: r.GetBenefitKey(), Budget: r.GetBudget(), Wallet: r.GetWallet(), AmountMinor: r.GetAmountMinor(), UpTo: r.GetUpTo(), ZeroCost: r.GetZeroCost(),
 	})
 	order, refused := send(s.agent, (*api).HoldOrder, &cofferv1.HoldOrderRequest{
-		OrderId: s.id, Revision: s.revision, Benefits: cart, Currency: currency, Ttl: r.GetTtl(), Attributes: attributes,
+		OrderId: s.id, Revision: s.revision, Lines: goods(cartDue), Benefits: cart, Currency: currency, Ttl: r.GetTtl(), Attributes: attributes,
 	}, expected...)
 	if refused != "" {
 		return nil, refused
@@ -164,7 +166,7 @@ func (s *optionShopper) record(o *cofferv1.Outcome, amount int64, refused ledger
 	}
 }
 
-// grow edits the paid order upwards. A rejected increase is not final, so the shop resolves it.
+// grow raises a committed reservation. A rejected increase is not final, so the shop resolves it.
 func (s *optionShopper) grow(o *cofferv1.Outcome) {
 	r := &cofferv1.CommitRequest{OrderId: s.id, BenefitKey: o.GetBenefitKey(), PaymentId: s.id + "-edit", AmountMinor: new(s.between(1, 200)), Increase: true}
 	_, refused := send(s.agent, (*api).Commit, r, ledger.InsufficientBudget, ledger.Gone)
@@ -187,7 +189,14 @@ func (s *optionShopper) giveBack(o *cofferv1.Outcome) {
 	} else {
 		r.AmountMinor = s.between(1, o.GetAmountMinor())
 	}
-	_, refused := send(s.agent, (*api).Reverse, r, ledger.ApprovalRequired, ledger.Gone)
+
+	var refused ledger.Code
+	if s.whole {
+		refund := &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: r.GetRefundId(), AmountsMinor: map[string]int64{r.GetBenefitKey(): r.GetAmountMinor()}}
+		_, refused = send(s.agent, (*api).RefundOrder, refund, ledger.ApprovalRequired, ledger.Gone)
+	} else {
+		_, refused = send(s.agent, (*api).Reverse, r, ledger.ApprovalRequired, ledger.Gone)
+	}
 	s.record(o, -r.GetAmountMinor(), refused)
 }
 

@@ -52,29 +52,23 @@ func (b *buyer) announce(routes ...func()) {
 // webhooks returns the routes by which a shop can report any success.
 func (b *buyer) webhooks(p purchase) []func() {
 	return []func(){
-		func() { b.submit(b.factOf(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, p)) },
+		func() { b.submit(b.success(p.payment, p.revision)) },
 		func() {
-			request := &cofferv1.CommitOrderRequest{OrderId: b.id, Revision: p.revision, PaymentId: p.payment, Paid: true}
+			request := b.commitOf(p.payment, p.revision)
+			request.Paid = true
 			send(b.agent, (*api).CommitOrder, request, ledger.Gone)
 			b.touch()
 		},
 	}
 }
 
-func (b *buyer) factOf(kind cofferv1.FactKind, p purchase) *cofferv1.NewFact {
-	f := b.fact(kind, p.payment, nil)
-	f.Revision = p.revision
-	return f
-}
-
-// payAtOnce commits the current cart. Later messages about the payment do not name its revision.
+// payAtOnce commits the current cart.
 func payAtOnce(b *buyer) bool {
 	p := b.purchase(b.nextID("p"))
-	request := &cofferv1.CommitOrderRequest{OrderId: b.id, Revision: pick(b.agent, 0, p.revision), PaymentId: p.payment}
+	request := b.commitOf(p.payment, p.revision)
 	commit := func() { send(b.agent, (*api).CommitOrder, request, ledger.Gone) }
 	commit()
 	b.receive(p)
-	p.revision = 0
 	b.announce(append(b.webhooks(p), commit)...)
 	return true
 }
@@ -84,7 +78,7 @@ func payByWebhook(b *buyer) bool {
 	p := b.purchase(b.nextID("p"))
 	if b.chance(30) {
 		b.note("declined cards")
-		decline := b.factOf(cofferv1.FactKind_FACT_KIND_PAYMENT_DECLINED, p)
+		decline := b.fact(cofferv1.FactKind_FACT_KIND_PAYMENT_DECLINED, p.payment, p.revision)
 		if b.chance(50) {
 			b.submit(decline)
 		} else { // the success overtakes it
@@ -134,8 +128,8 @@ func payRegistered(b *buyer) bool {
 	b.channel.process(b.agent, pay, &pay.transfer, succeeded)
 	if !retried && b.chance(40) {
 		b.note("changes that race a success")
-		_, refused := b.sendCart(b.nextCart(), ledger.IllegalState, ledger.StaleRevision)
-		b.stray = b.stray || refused == ledger.IllegalState
+		_, refused := b.sendCart(b.nextCart(), ledger.IllegalState, ledger.TotalTooLow, ledger.StaleRevision)
+		b.stray = b.stray || refused == ledger.IllegalState || refused == ledger.TotalTooLow
 	}
 	reported := func() { report(b.agent, &pay.transfer, succeeded) }
 	b.announce(append(b.webhooks(p), reported)...)
@@ -144,10 +138,10 @@ func payRegistered(b *buyer) bool {
 	return true
 }
 
-// enter registers a payment for the current cart, or moves it there with a new amount.
+// enter registers a payment for the current cart, or moves it there.
 func (b *buyer) enter(pay *payment, waits bool) purchase {
 	request := &cofferv1.StartPaymentRequest{
-		PaymentId: pay.payment, OrderId: b.id, Revision: b.accepted, AmountMinor: b.between(50, 200) * 100, Currency: currency,
+		PaymentId: pay.payment, OrderId: b.id, Revision: b.accepted, AmountMinor: pay.amount, Currency: currency,
 		Channel: channelName, NotSent: waits,
 	}
 	b.until("the payment to be registered", func() bool {
@@ -162,7 +156,7 @@ func (b *buyer) enter(pay *payment, waits bool) purchase {
 		}
 		return refused == ""
 	})
-	pay.amount, pay.registered = request.GetAmountMinor(), true
+	pay.registered = true
 	b.touch()
 	return b.purchase(pay.payment)
 }

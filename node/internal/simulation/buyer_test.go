@@ -171,6 +171,7 @@ func (b *buyer) receive(p purchase) {
 		b.received[it.budget] += it.amount - amountOf(b.paid, it.offer)
 	}
 	b.paid, b.cart = p.cart, p.cart
+	b.purchases++
 	b.unpaid = b.revision != p.revision
 }
 
@@ -206,8 +207,8 @@ func (b *buyer) refundToCard() bool {
 	}
 	b.note("refunds to a gift card")
 	amount := min(paid, b.between(1, 3)*100)
-	request := &cofferv1.ReverseRequest{OrderId: b.id, BenefitKey: b.card.key, RefundId: b.nextID("r"), AmountMinor: amount}
-	_, refused := send(b.agent, (*api).Reverse, request, ledger.ApprovalRequired, ledger.Gone)
+	request := &cofferv1.RefundOrderRequest{OrderId: b.id, RefundId: b.nextID("r"), AmountsMinor: map[string]int64{b.card.key: amount}}
+	_, refused := send(b.agent, (*api).RefundOrder, request, ledger.ApprovalRequired, ledger.Gone)
 	b.touch()
 	if refused == ledger.Gone && b.booksOf(b.account).spent[b.card.budget] == paid { // otherwise a response was lost
 		return false
@@ -224,7 +225,7 @@ func (b *buyer) rival() {
 	a.topic = b.nextID("rival")
 	acc := a.openAccount(a.topic)
 	order, refused := send(&a, (*api).HoldOrder, &cofferv1.HoldOrderRequest{
-		OrderId: acc.id, Revision: 1, Currency: currency, Ttl: durationpb.New(longHold),
+		OrderId: acc.id, Revision: 1, Currency: currency, Ttl: durationpb.New(longHold), Lines: goods(cartDue),
 		Benefits: []*cofferv1.CartBenefit{{BenefitKey: b.card.key, Wallet: b.card.budget, AmountMinor: cardValue, UpTo: true}},
 	}, ledger.InsufficientBudget, ledger.Gone)
 	if refused != "" {
@@ -236,6 +237,6 @@ func (b *buyer) rival() {
 		return
 	}
 	// What is held is not archived, so only the retry of a successful commit can be too old.
-	send(&a, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: acc.id, Revision: 1}, ledger.Gone)
+	send(&a, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: acc.id, Revision: 1, PaymentId: acc.id, AmountMinor: order.DueMinor}, ledger.Gone)
 	acc.received[b.card.budget] = order.GetBenefits()[0].GetAmountMinor()
 }

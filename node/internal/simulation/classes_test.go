@@ -189,8 +189,9 @@ func loadTenant(a *agent, customers int) *strings.Replacer {
 	for i := range customers {
 		a.post("SellGiftCard", `{"wallet":"acct-%d","idempotency_key":"sale-%[1]d","amount_minor":50,"currency":"BRL","customer":"c-%[1]d"}`, i)
 		a.post("HoldOrder", `{"order_id":"cart-%d","revision":1,"ttl":"600s","currency":"BRL","attributes":{"channel":"web","customer":"c-%[1]d"},
+			"lines":[{"line_id":"coat","price_minor":64}],
 			"benefits":[{"benefit_key":"coupon","code":"SUMMER","code_type":"CODE_TYPE_COUPON","amount_minor":5},{"benefit_key":"card","wallet":"acct-%[1]d","amount_minor":%d}]}`, i, 50-i%2)
-		a.post("StartPayment", `{"payment_id":"pay-%d","order_id":"cart-%[1]d","amount_minor":9,"currency":"BRL","channel":"bank"}`, i)
+		a.post("StartPayment", `{"payment_id":"pay-%d","order_id":"cart-%[1]d","revision":1,"amount_minor":%d,"currency":"BRL","channel":"bank"}`, i, 9+i%2)
 		a.post("ReportPayment", `{"payment_id":"pay-%d","result":"PAYMENT_RESULT_SUCCEEDED"}`, i)
 	}
 	a.quiesce(time.Hour)

@@ -109,6 +109,7 @@ func (d *debtor) nextID(prefix string) string {
 
 func (d *debtor) hold(benefits ...*cofferv1.CartBenefit) {
 	request := d.cartRequest(d.revision, longHold, benefits...)
+	request.Lines = nil
 	for _, p := range d.goods {
 		request.Lines = append(request.Lines, &cofferv1.PricedLine{LineId: p.id, PriceMinor: new(p.price)})
 	}

@@ -68,13 +68,14 @@ func TestExpiryAtADistance(t *testing.T) {
 		a.post("FundBudget", `{"budget":"B","currency":"BRL","amount_minor":%d,"idempotency_key":"f"}`, holds)
 		var commands []*cofferv1.Command
 		for i := range holds {
-			commands = append(commands, &cofferv1.Command{Command: &cofferv1.Command_Reserve{Reserve: &cofferv1.ReserveRequest{
-				OrderId: fmt.Sprint("o-", i), BenefitKey: "b", Budget: "B", AmountMinor: 1, Currency: currency, Ttl: durationpb.New(time.Minute),
+			commands = append(commands, &cofferv1.Command{Command: &cofferv1.Command_HoldOrder{HoldOrder: &cofferv1.HoldOrderRequest{
+				OrderId: fmt.Sprint("o-", i), Revision: 1, Currency: currency, Ttl: durationpb.New(time.Minute),
+				Lines: goods(10), Benefits: []*cofferv1.CartBenefit{benefit("b", "B", 1)},
 			}}})
 		}
 		must(a, (*api).Execute, commands)
 		for i := range paying {
-			a.post("StartPayment", `{"payment_id":"p-%d","order_id":"o-%[1]d","amount_minor":9,"currency":"BRL","channel":"acme"}`, i)
+			a.post("StartPayment", `{"payment_id":"p-%d","order_id":"o-%[1]d","revision":1,"amount_minor":9,"currency":"BRL","channel":"acme"}`, i)
 		}
 	}, func(a *agent) {
 		a.skip(time.Minute + time.Second)
@@ -136,8 +137,8 @@ func TestLargestPagesAtADistance(t *testing.T) {
 		{"GetBuckets", `"budget":"b-0"`, few},
 		{"Replay", `"budget":"b-0"`, few},
 		{"VerifyChain", `"budget":"b-0"`, few},
-		{"Reconcile", ``, 0},
-		{"ExplainOrder", `"order_id":"o-0"`, 6},
+		{"Reconcile", `"grace":"1s"`, n}, // the IDs of reservations, which it skips
+		{"ExplainOrder", `"order_id":"o-0"`, 4},
 	}
 	for name, m := range apiMethods() {
 		if m.Input().Fields().ByName("page_size") != nil && !slices.ContainsFunc(queries, func(q query) bool { return q.method == name }) {
@@ -197,7 +198,8 @@ func loadLongLists(a *agent, n int) {
 		a.post("Reserve", `{"order_id":"o-%d","benefit_key":"b","budget":"b-0","amount_minor":5,"currency":"BRL","ttl":"600s","correlation_id":"campaign"}`, i)
 		a.post("Commit", `{"order_id":"o-%d","benefit_key":"b"}`, i)
 		send(a, (*api).Reverse, &cofferv1.ReverseRequest{OrderId: fmt.Sprint("o-", i), BenefitKey: "b", RefundId: "r", AmountMinor: 1}, "APPROVAL_REQUIRED")
-		a.post("StartPayment", `{"payment_id":"p-%d","order_id":"o-%[1]d","amount_minor":9,"currency":"BRL","channel":"c-1"}`, i)
+		a.post("HoldOrder", `{"order_id":"unpaid-%d","revision":1,"total_minor":9,"currency":"BRL"}`, i)
+		a.post("StartPayment", `{"payment_id":"p-%d","order_id":"unpaid-%[1]d","revision":1,"amount_minor":9,"currency":"BRL","channel":"c-1"}`, i)
 		a.post("SubmitFacts", `{"facts":[{"source":"shop","event_id":"e-%d","kind":"FACT_KIND_PAYMENT_SUCCEEDED","order_id":"early-%[1]d","reference_id":"p"}]}`, i)
 		a.post("StartSaga", `{"saga_id":"s-%d","definition":%q}`, i, `{"name":"checkout","steps":[{"name":"shipment","queue":"steps"}]}`)
 		a.post("Enqueue", `{"queue":"mail","jobs":[{"job_id":"m-%d"}]}`, i)

@@ -204,7 +204,7 @@ func (s *traveller) shop(a *agent) {
 func (s *traveller) hold(a *agent, revision uint64) {
 	price := a.between(100, 500)
 	request := &cofferv1.HoldOrderRequest{
-		OrderId: s.id, Revision: revision, Ttl: durationpb.New(5 * time.Minute), Currency: currency,
+		OrderId: s.id, Revision: revision, Ttl: durationpb.New(5 * time.Minute), Currency: currency, Lines: goods(price + cartDue),
 		Attributes: map[string]string{ledger.HomeAttribute: s.region.name},
 		Benefits:   []*cofferv1.CartBenefit{{BenefitKey: "coupon", Budget: globalBudget, AmountMinor: price}},
 	}
@@ -215,7 +215,7 @@ func (s *traveller) hold(a *agent, revision uint64) {
 }
 
 func (s *traveller) commit() *cofferv1.CommitOrderRequest {
-	return &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: s.revision, PaymentId: "p-" + s.id, Paid: true}
+	return &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: s.revision, PaymentId: "p-" + s.id, AmountMinor: new(int64(cartDue)), Paid: true}
 }
 
 // route sends a call, sometimes to the wrong region, and may follow the answer. It returns the order if the right region

@@ -28,6 +28,10 @@ type account struct {
 	byHand bool
 	// unjudged is true if the ledger rejected the outcome as too old, so the caller knows of the difference.
 	unjudged bool
+	// missed holds the calls that the shop should have sent.
+	missed []func(*agent)
+	// due has what the ledger said was due for each revision of a solo.
+	due map[uint64]*int64
 	// books is the ledger's view before the repairs.
 	books books
 }
@@ -49,7 +53,7 @@ var afterArchive = incident{
 }
 
 func (a *agent) openAccount(id string) *account {
-	acc := &account{id: id, site: a.site, opened: a.now(), received: map[string]int64{}}
+	acc := &account{id: id, site: a.site, opened: a.now(), received: map[string]int64{}, due: map[uint64]*int64{}}
 	a.accounts = append(a.accounts, acc)
 	return acc
 }

@@ -43,7 +43,15 @@ func (p *payer) excess() int64 {
 	for _, payment := range p.payments {
 		given += p.standing(payment)
 	}
-	return given - p.prices[p.told.GetVerdictRevision()]
+	return given - p.price()
+}
+
+// price returns what the goods of the verdict's revision cost, with the accepted differences.
+func (p *payer) price() int64 {
+	if p.told.GetVerdictRevision() == 0 {
+		return 0
+	}
+	return p.prices[p.told.GetVerdictRevision()] - p.waived
 }
 
 // returnable returns the most that a reversal of a payment may give back to the campaign and the card.
@@ -68,10 +76,14 @@ func (p *payer) check(mayReturn map[string]int64) {
 		}
 	}
 
+	if p.waived > p.accepted.shortfall || -p.waived > p.accepted.excess {
+		p.abort("the order has waived %d, but the operator has accepted %+v", p.waived, p.accepted)
+	}
+
 	excess, difference := p.excess(), p.told.GetDifferenceMinor()
 	isTrue := map[cofferv1.OrderVerdict]bool{
 		verdictUnpaid:    excess == 0 && p.told.GetVerdictRevision() == 0,
-		verdictShip:      excess == 0 || excess == p.accepted,
+		verdictShip:      excess == 0,
 		verdictUnderpaid: excess < 0 && difference == -excess,
 		verdictOverpaid:  excess > 0 && difference == excess,
 	}
@@ -95,7 +107,7 @@ func (p *payer) check(mayReturn map[string]int64) {
 func (p *payer) look() bool {
 	request := &cofferv1.GetOrderRequest{OrderId: p.id}
 	res := read(p.agent, (*api).GetOrder, request)
-	p.told, p.spent = res.GetOrder(), map[string]int64{}
+	p.told, p.waived, p.spent = res.GetOrder(), res.GetWaivedMinor(), map[string]int64{}
 	for _, budget := range []string{p.campaign, p.card} {
 		b := p.balances(budget)
 		p.spent[budget] = b.GetCommittedMinor() - b.GetReversedMinor()

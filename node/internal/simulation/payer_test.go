@@ -28,8 +28,10 @@ type payer struct {
 	payments []*bankPayment
 	// reversals holds those that are not undone.
 	reversals []*cofferv1.ReversePaymentRequest
-	// accepted is the excess that an operator has accepted last.
-	accepted int64
+	// accepted has the shortfalls and the excesses that an operator has accepted, each added up. waived is what the order
+	// says is left of them, since a later payment or dispute can take them back.
+	accepted struct{ shortfall, excess int64 }
+	waived   int64
 	messages int
 
 	// told is the order, and spent what the campaign and the card had paid, at the last check.
@@ -104,8 +106,8 @@ func (p *payer) nextID(prefix string) string {
 
 func (p *payer) nextCart(total int64, benefits ...*cofferv1.CartBenefit) *cofferv1.HoldOrderRequest {
 	request := p.cartRequest(uint64(len(p.prices)), longHold, benefits...)
-	request.TotalMinor, request.Net = &total, true
-	p.prices = append(p.prices, total)
+	request.Lines, request.TotalMinor, request.Net = nil, &total, true
+	p.prices = append(p.prices, total+p.waived)
 	return request
 }
 
@@ -122,7 +124,7 @@ func (p *payer) buyMore() {
 		p.note("edits with a total")
 	}
 
-	request := p.nextCart(p.prices[paid]+400+due,
+	request := p.nextCart(p.price()+400+due,
 		&cofferv1.CartBenefit{BenefitKey: "coupon", Code: p.code, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: p.spent[p.campaign] + 100},
 		&cofferv1.CartBenefit{BenefitKey: "gift", Wallet: p.card, AmountMinor: p.spent[p.card] + 300},
 	)
@@ -167,7 +169,7 @@ func (p *payer) submit(f *cofferv1.NewFact) {
 	must(p.agent, submitFact, f)
 }
 
-// returnGoods returns something of the first purchase, for which the bank and the card have each paid 20.
+// returnGoods gives 20 back to the card, and another 20 as goodwill to the first payment.
 func (p *payer) returnGoods() {
 	const share = 20
 	first := p.payments[0]
@@ -177,8 +179,10 @@ func (p *payer) returnGoods() {
 
 	p.note("refunds with a payment's amount")
 	must(p.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{
-		OrderId: p.id, RefundId: p.nextID("r"), PaymentId: first.id, PaymentAmountMinor: new(int64(share)),
-		AmountsMinor: map[string]int64{"gift": share},
+		OrderId: p.id, RefundId: p.nextID("r"), PaymentId: first.id, AmountsMinor: map[string]int64{"gift": share},
+	})
+	must(p.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{
+		OrderId: p.id, RefundId: p.nextID("r"), PaymentId: first.id, PaymentAmountMinor: new(int64(share)), GoodwillMinor: share,
 	})
 
 	first.amount -= share
@@ -244,7 +248,8 @@ func (p *payer) acceptDifference() {
 	p.note("accepted differences")
 	approved(p.operator, resolveFact, &cofferv1.ResolveFactRequest{Source: source, EventId: event, Reason: "agreed"})
 
-	p.accepted = p.excess()
+	p.accepted.shortfall += max(0, -p.excess())
+	p.accepted.excess += max(0, p.excess())
 	p.check(nil)
 	if p.told.GetVerdict() != verdictShip {
 		p.abort("the difference is accepted, but the order is %v", p.told)

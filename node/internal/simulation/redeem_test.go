@@ -95,7 +95,7 @@ func (w *world) spawnNamedRedeemers(prefix string, s *site, n int, vouchers ...*
 	for i := range n {
 		w.spawn(fmt.Sprint(prefix, s.name, "-", i), s, roleShop, func(a *agent) {
 			a.pause(0, arrivalPeriod)
-			o := &order{agent: a, account: a.openAccount(a.topic), ttl: longHold, attempts: map[string]uint32{}, dropped: map[uint32]bool{}}
+			o := &order{agent: a, account: a.openAccount(a.topic), ttl: longHold, attempts: map[string]uint32{}}
 			o.customer = pick(a, customers...)
 			if !o.redeem(pick(a, vouchers...)) {
 				return
@@ -106,10 +106,12 @@ func (w *world) spawnNamedRedeemers(prefix string, s *site, n int, vouchers ...*
 				o.note("abandoned codes")
 			case 1:
 				o.note("codes of failed payments")
-				o.submit(o.fact(cofferv1.FactKind_FACT_KIND_PAYMENT_FAILED, o.nextID("p"), nil))
+				o.release(o.cart[0])
 				o.end()
 			case 2, 3:
-				payWithFact(o)
+				// What is held is not archived, so only the retry of a successful commit can be too old.
+				send(a, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: o.id, PaymentId: o.nextID("p")}, ledger.Gone)
+				o.deliver()
 			default:
 				checkOutDirectly(o)
 			}

@@ -92,29 +92,23 @@ var routes = map[string]func(*solo, source) []keptCall{
 		return []keptCall{s.keptHold(f, 1, 200), s.keptHold(f, 2, 600), keep((*api).CommitOrder, commit)}
 	},
 	"edited": func(s *solo, f source) []keptCall {
-		hold := func(revision uint64, amount int64) keptCall {
-			return keep((*api).HoldOrder, s.cartRequest(revision, longHold, f.benefit(amount)))
-		}
-		first := &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 1, PaymentId: s.id, Paid: true}
-		second := &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2, PaymentId: s.id + "-2", Paid: true}
-		return []keptCall{hold(1, 200), keep((*api).CommitOrder, first), hold(2, 600), keep((*api).CommitOrder, second)}
+		edit := s.cartRequest(2, longHold, f.benefit(600))
+		edit.Lines = append(coatAndHat(1500, 500), &cofferv1.PricedLine{LineId: "scarf", PriceMinor: new(int64(700))})
+		second := &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2, PaymentId: s.id + "-2", AmountMinor: new(int64(300)), Paid: true}
+		return []keptCall{s.keptHold(f, 1, 200), s.keptPayment(200), keep((*api).HoldOrder, edit), keep((*api).CommitOrder, second)}
 	},
 	"returned": func(s *solo, f source) []keptCall {
 		hat := &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "r", Lines: []*cofferv1.RefundLine{{LineId: "hat", Quantity: 1}}}
 		return []keptCall{s.keptHold(f, 1, 800), s.keptPayment(800), keep((*api).RefundOrder, hat)}
 	},
 	"fact": func(s *solo, f source) []keptCall {
-		return []keptCall{s.keptHold(f, 1, 600), s.keptFact(1, new(int64(1400)))}
+		return []keptCall{s.keptHold(f, 1, 600), s.keptFact()}
 	},
 	"registered": func(s *solo, f source) []keptCall {
-		return append([]keptCall{s.keptHold(f, 1, 600)}, s.keptRegistration(1)...)
+		return append([]keptCall{s.keptHold(f, 1, 600)}, s.keptRegistration()...)
 	},
 	"single": func(s *solo, f source) []keptCall {
 		return []keptCall{s.keptReserve(f, 500), keep((*api).Commit, s.commitRequest(s.id, 600))}
-	},
-	"single-fact": func(s *solo, f source) []keptCall { return []keptCall{s.keptReserve(f, 600), s.keptFact(0, nil)} },
-	"single-registered": func(s *solo, f source) []keptCall {
-		return append([]keptCall{s.keptReserve(f, 600)}, s.keptRegistration(0)...)
 	},
 	"metered": func(s *solo, f source) []keptCall {
 		if f.wallet == "" {
@@ -130,7 +124,7 @@ var routes = map[string]func(*solo, source) []keptCall{
 
 func (s *solo) keptHold(f source, revision uint64, amount int64) keptCall {
 	cart := s.cartRequest(revision, longHold, f.benefit(amount))
-	cart.Lines = []*cofferv1.PricedLine{{LineId: "coat", PriceMinor: new(int64(1500))}, {LineId: "hat", PriceMinor: new(int64(500))}}
+	cart.Lines = coatAndHat(1500, 500)
 	return keep((*api).HoldOrder, cart)
 }
 
@@ -174,16 +168,16 @@ func (s *solo) keptReserve(f source, amount int64) keptCall {
 	return keep((*api).Reserve, request)
 }
 
-func (s *solo) keptFact(revision uint64, amount *int64) keptCall {
+func (s *solo) keptFact() keptCall {
 	return keep(submitFact, &cofferv1.NewFact{
 		Source: "shop", EventId: s.id, Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: s.id, ReferenceId: s.id,
-		Revision: revision, AmountMinor: amount,
+		Revision: 1, AmountMinor: new(int64(1400)),
 	})
 }
 
-func (s *solo) keptRegistration(revision uint64) []keptCall {
+func (s *solo) keptRegistration() []keptCall {
 	return []keptCall{
-		keep((*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: s.id, OrderId: s.id, Revision: revision, AmountMinor: 1400, Currency: currency, Channel: channelName}),
+		keep((*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: s.id, OrderId: s.id, Revision: 1, AmountMinor: 1400, Currency: currency, Channel: channelName}),
 		keep((*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: s.id, Result: succeeded}),
 	}
 }

@@ -23,7 +23,7 @@ func startRevocations(a *agent) {
 // next one must be refused.
 func (v *voucher) revokeWhileHeld(a *agent) {
 	newOrder := func(id string) *order {
-		o := &order{agent: a, account: a.openAccount(id), ttl: longHold, attempts: map[string]uint32{}, dropped: map[uint32]bool{}}
+		o := &order{agent: a, account: a.openAccount(id), ttl: longHold, attempts: map[string]uint32{}}
 		o.customer = pick(a, customers...)
 		a.topics[id] = a.topic
 		return o
@@ -48,7 +48,7 @@ func (v *voucher) revokeWhileHeld(a *agent) {
 		if a.chance(50) {
 			checkOutDirectly(holder)
 		} else {
-			holder.submit(holder.fact(cofferv1.FactKind_FACT_KIND_PAYMENT_FAILED, holder.nextID("p"), nil))
+			holder.release(holder.cart[0])
 			holder.end()
 		}
 	}

@@ -13,25 +13,20 @@ func (a *agent) awaitArchivedCoupon() {
 	})
 }
 
-// A refund that is confirmed after the chargeback covers only its own part of the benefit.
+// A refund that is confirmed after the chargeback leaves a case for the benefit, which the archived order cannot return.
 func TestRefundOfArchivedOrderDoesNotHideChargeback(t *testing.T) {
 	script(t, cofferv1.LateCommit_LATE_COMMIT_REJECT, func(a *agent) {
-		a.hold("coupon", 1000, longHold)
-		must(a, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: "p", OrderId: "o", AmountMinor: 9000, Currency: currency, Channel: channelName})
+		a.holdCoupon(longHold)
+		a.startPaymentP()
 		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
 		a.awaitArchivedCoupon()
-		lines := []*cofferv1.FactLine{{BenefitKey: "coupon", AmountMinor: new(int64(42))}}
-		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: new(int64(1000)), Lines: lines})
+		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: new(int64(1000))})
 		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "dispute", AmountMinor: new(int64(8000)), Chargeback: true})
 		a.sleep(scanInterval)
 		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", RefundId: "r", Result: succeeded})
-		a.expect(1000, 2)
-		amounts := map[string]int64{}
-		for _, c := range a.openCases() {
-			amounts[c.GetKind()] = c.GetAmountMinor()
-		}
-		if amounts["FACT_EXCEPTION"] != 42 || amounts["REFUND_NOT_REVERSED"] != 958 {
-			a.abort("the cases are %v, want 42 for the refund and 958 for the rest", amounts)
+		a.expect(1000, 1)
+		if c := a.openCases()[0]; c.GetKind() != "REFUND_NOT_REVERSED" || c.GetAmountMinor() != 1000 {
+			a.abort("the case is %v, want one for all 1000 of the coupon", c)
 		}
 	})
 }

@@ -10,43 +10,41 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 
 	"github.com/coffer-ledger/coffer/internal/long"
-	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Steps of a story about order "o", whose coupon is edited from 1000 to 1500.
+// Steps of a story about order "o", whose coupon is edited from 1000 to 1500. The cart and the edit each have cartDue.
 var editSteps = map[string]func(*agent){
-	"hold":       func(a *agent) { a.reviseCoupon(1000, longHold) },
-	"edit":       func(a *agent) { a.reviseCoupon(1500, longHold) },
-	"edit-short": func(a *agent) { a.reviseCoupon(1500, shortHold) },
-	"edit-more":  func(a *agent) { a.reviseCoupon(1700, shortHold) },
+	"hold":       func(a *agent) { a.holdCoupon(longHold) },
+	"edit":       func(a *agent) { a.editCoupon(1500, longHold) },
+	"edit-short": func(a *agent) { a.editCoupon(1500, shortHold) },
+	"edit-more":  func(a *agent) { a.editCoupon(1700, shortHold) },
 	"wait":       func(a *agent) { a.quiesce(time.Minute) },
-	"commit":     func(a *agent) { must(a, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: "o"}) },
+	"commit":     func(a *agent) { must(a, (*api).CommitOrder, commitOfScript("f", 1)) },
+	"commit-p":   func(a *agent) { must(a, (*api).CommitOrder, commitOfScript("p", 1)) },
 	"release":    func(a *agent) { must(a, (*api).ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: "o"}) },
 	"start":      (*agent).startPaymentP,
 	"paid":       (*agent).reportPaymentP,
-	"fact":       func(a *agent) { a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "f") },
-	"fact-2":     func(a *agent) { a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "g") },
-	"fact-again": func(a *agent) {
-		must(a, submitFact, &cofferv1.NewFact{Source: "other", EventId: "e", Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: "o", ReferenceId: "f"})
-	},
-	"commit-p": func(a *agent) {
-		must(a, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: "o", PaymentId: "p"})
-	},
-	"fact-1000": func(a *agent) {
-		a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "f", &cofferv1.FactLine{BenefitKey: "coupon", AmountMinor: new(int64(1000))})
-	},
+	"fact":       func(a *agent) { a.hearPaid("shop", "f", 1) },
+	"fact-again": func(a *agent) { a.hearPaid("other", "f", 1) },
+	"fact-2":     func(a *agent) { a.hearPaid("shop", "g", 2) },
 }
 
-func (a *agent) reviseCoupon(amount int64, ttl time.Duration) {
-	known, _ := send(a, (*api).GetOrder, &cofferv1.GetOrderRequest{OrderId: "o"}, ledger.ReservationNotFound)
+func (a *agent) lastRevision() uint64 {
+	return read(a, (*api).GetOrder, &cofferv1.GetOrderRequest{OrderId: "o"}).GetLastRevision()
+}
+
+func (a *agent) editCoupon(amount int64, ttl time.Duration) {
 	must(a, (*api).HoldOrder, &cofferv1.HoldOrderRequest{
-		OrderId: "o", Revision: known.GetLastRevision() + 1, Currency: currency, Ttl: durationpb.New(ttl),
-		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Budget: couponBudget, AmountMinor: amount}},
+		OrderId: "o", Revision: a.lastRevision() + 1, Currency: currency, Ttl: durationpb.New(ttl), Lines: goods(amount + 2*cartDue),
+		Benefits: []*cofferv1.CartBenefit{benefit("coupon", couponBudget, amount)},
 	})
 }
 
+// startPaymentP registers the payment "p" for the last revision.
 func (a *agent) startPaymentP() {
-	must(a, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: "p", OrderId: "o", AmountMinor: 9000, Currency: currency, Channel: channelName})
+	must(a, (*api).StartPayment, &cofferv1.StartPaymentRequest{
+		PaymentId: "p", OrderId: "o", Revision: a.lastRevision(), AmountMinor: cartDue, Currency: currency, Channel: channelName,
+	})
 }
 
 func (a *agent) reportPaymentP() {
@@ -70,21 +68,17 @@ func TestEditIsSpentOnlyByItsOwnPayment(t *testing.T) {
 		"hold start paid edit":                             {1000, 0},
 		"hold start paid edit release":                     {1000, 0},
 		"hold start paid edit-short wait":                  {1000, 0},
-		"hold start commit edit paid":                      {1000, 0},
-		"hold start commit edit release paid":              {1000, 0},
-		"hold commit edit release start paid":              {1000, 0},
+		"hold start commit-p edit paid":                    {1000, 0},
+		"hold start commit-p edit release paid":            {1000, 0},
 		"hold commit edit start paid":                      {1500, 0},
 		"hold commit edit start release paid":              {1500, 0},
-		"hold commit edit start hold paid":                 {1500, 0},
 		"hold commit edit-short start edit-more wait paid": {1500, 0},
 		"hold commit fact edit release":                    {1000, 0},
 		"hold commit edit release fact":                    {1000, 0},
-		"hold commit edit fact-1000":                       {1000, 0},
 		"hold commit edit fact":                            {1000, 0},
 		"hold commit edit-short wait fact":                 {1000, 0},
 		"hold commit fact edit fact-again":                 {1000, 0},
 		"hold commit edit fact fact-2":                     {1500, 0},
-		"hold commit-p edit fact":                          {1500, 0},
 		"hold fact edit fact-2":                            {1500, 0},
 	} {
 		t.Run(story, func(t *testing.T) {
@@ -94,14 +88,4 @@ func TestEditIsSpentOnlyByItsOwnPayment(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestRepairReleasesAnEditThatBlocksARefund(t *testing.T) {
-	script(t, cofferv1.LateCommit_LATE_COMMIT_RECLAIM, func(a *agent) {
-		a.runEditSteps("hold fact edit")
-		a.hear(cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, "r", &cofferv1.FactLine{BenefitKey: "coupon", AmountMinor: new(int64(300))})
-		a.expect(1000, 1)
-		a.remedyAll()
-		a.expect(700, 0)
-	})
 }

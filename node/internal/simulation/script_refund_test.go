@@ -10,14 +10,15 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
+// holdCoupon holds an order with a coupon of 1000, which leaves cartDue.
 func (a *agent) holdCoupon(ttl time.Duration) {
 	must(a, (*api).HoldOrder, &cofferv1.HoldOrderRequest{
-		OrderId: "o", Revision: 1, Currency: currency, Ttl: durationpb.New(ttl),
+		OrderId: "o", Revision: 1, Currency: currency, Ttl: durationpb.New(ttl), Lines: goods(1000 + cartDue),
 		Benefits: []*cofferv1.CartBenefit{benefit("coupon", couponBudget, 1000)},
 	})
 }
 
-// The refund opens a case while it waits, follows a registered payment, and counts once beside that payment's refund.
+// The refund opens a case while it waits, and follows a registered payment.
 // The archived order can still be read, and rejects the refund instead of taking it for a new one.
 func TestOrderRefundFromWaitingToArchived(t *testing.T) {
 	script(t, cofferv1.LateCommit_LATE_COMMIT_RECLAIM, func(a *agent) {
@@ -27,12 +28,9 @@ func TestOrderRefundFromWaitingToArchived(t *testing.T) {
 		a.quiesce(2 * factDeadline)
 		a.expect(0, 1)
 		restart(a)
-		must(a, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: "p", OrderId: "o", AmountMinor: 9000, Currency: currency, Channel: channelName})
+		a.startPaymentP()
 		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
 		a.until("the refund", func() bool { return a.balances(couponBudget).GetReversedMinor() == 300 })
-		lines := []*cofferv1.FactLine{{BenefitKey: "coupon", AmountMinor: new(int64(300))}}
-		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: new(int64(2700)), Lines: lines})
-		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", RefundId: "r", Result: succeeded})
 		a.expect(700, 0)
 
 		var o *cofferv1.GetOrderResponse
@@ -56,7 +54,7 @@ func TestOrderRefundClosesThePaymentsCase(t *testing.T) {
 		})
 		a.holdCoupon(shortHold)
 		a.quiesce(time.Minute)
-		must(a, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: "o", PaymentId: "p", Paid: true})
+		a.hearPaid("shop", "p", 1)
 		a.expect(0, 1)
 		restart(a)
 		must(a, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "r", Everything: true})

@@ -12,9 +12,10 @@ import (
 
 // cartOf returns a revision of order "o" with a coupon from the script's budget and shipping from a second one.
 func cartOf(revision uint64, coupon, shipping int64) *cofferv1.HoldOrderRequest {
-	return &cofferv1.HoldOrderRequest{OrderId: "o", Revision: revision, Currency: currency, Ttl: durationpb.New(longHold), Benefits: []*cofferv1.CartBenefit{
-		{BenefitKey: "coupon", Budget: couponBudget, AmountMinor: coupon}, {BenefitKey: "shipping", Budget: shippingBudget, AmountMinor: shipping},
-	}}
+	return &cofferv1.HoldOrderRequest{
+		OrderId: "o", Revision: revision, Currency: currency, Ttl: durationpb.New(longHold), Lines: goods(coupon + shipping + cartDue),
+		Benefits: []*cofferv1.CartBenefit{benefit("coupon", couponBudget, coupon), benefit("shipping", shippingBudget, shipping)},
+	}
 }
 
 func (a *agent) holdFirstCart() {
@@ -26,7 +27,7 @@ func (a *agent) holdFirstCart() {
 func TestAmountRevisedDuringPaymentStaysUnpaid(t *testing.T) {
 	script(t, cofferv1.LateCommit_LATE_COMMIT_RECLAIM, func(a *agent) {
 		a.holdFirstCart()
-		must(a, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: "p", OrderId: "o", AmountMinor: 9000, Currency: currency, Channel: channelName})
+		a.startPaymentP()
 		must(a, (*api).HoldOrder, cartOf(2, 1200, 500))
 		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
 		a.expect(1000, 0)
@@ -53,7 +54,7 @@ func TestPaymentUndoesAnInterruptedRevision(t *testing.T) {
 		if got := a.balances(couponBudget).GetReservedMinor(); got != 1200 {
 			a.abort("%d are held in the middle of the revision, want 1200", got)
 		}
-		a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "p")
+		a.hearPaid("shop", "p", 1)
 		a.expect(1000, 0)
 		send(a, (*api).HoldOrder, cartOf(2, 1200, 501), ledger.InsufficientBudget)
 	})

@@ -41,8 +41,17 @@ func (a *agent) hold(benefit string, amount int64, ttl time.Duration) {
 	})
 }
 
-func (a *agent) hear(kind cofferv1.FactKind, reference string, lines ...*cofferv1.FactLine) {
-	must(a, submitFact, &cofferv1.NewFact{Source: "shop", EventId: reference, Kind: kind, OrderId: "o", ReferenceId: reference, Lines: lines})
+// hearPaid submits the fact that a payment has paid cartDue for a revision.
+func (a *agent) hearPaid(source, payment string, revision uint64) {
+	must(a, submitFact, &cofferv1.NewFact{
+		Source: source, EventId: payment, Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: "o", ReferenceId: payment,
+		Revision: revision, AmountMinor: new(int64(cartDue)),
+	})
+}
+
+// commitOfScript returns the plain commit of a payment of cartDue.
+func commitOfScript(payment string, revision uint64) *cofferv1.CommitOrderRequest {
+	return &cofferv1.CommitOrderRequest{OrderId: "o", Revision: revision, PaymentId: payment, AmountMinor: new(int64(cartDue))}
 }
 
 // expect lets the scanners run, and compares the budget's net spend and the number of open cases.
@@ -56,10 +65,10 @@ func (a *agent) expect(spent int64, cases int) {
 
 func TestRepairAfterRestartAppliesExceptions(t *testing.T) {
 	script(t, cofferv1.LateCommit_LATE_COMMIT_REJECT, func(a *agent) {
-		a.hold("coupon", 1000, shortHold)
+		a.holdCoupon(shortHold)
 		a.quiesce(time.Minute)
-		a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "p")
-		a.hear(cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, "r", &cofferv1.FactLine{BenefitKey: "coupon", AmountMinor: new(int64(300))})
+		a.hearPaid("shop", "p", 1)
+		must(a, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "r", PaymentId: "p", AmountsMinor: map[string]int64{"coupon": 300}})
 		a.quiesce(2 * factDeadline)
 		restart(a)
 		a.remedyAll()
@@ -67,19 +76,25 @@ func TestRepairAfterRestartAppliesExceptions(t *testing.T) {
 	})
 }
 
-// The node crashes after the reclaim has committed, and before it has evaluated the order's facts again.
-func TestExceptionClosesAfterReclaimAndCrash(t *testing.T) {
+// The node crashes after the repair has committed, and before it has evaluated the order's facts again.
+func TestExceptionClosesAfterRepairAndCrash(t *testing.T) {
 	script(t, cofferv1.LateCommit_LATE_COMMIT_REJECT, func(a *agent) {
-		a.hold("coupon", 1000, shortHold)
+		a.holdCoupon(shortHold)
 		a.quiesce(time.Minute)
-		a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "p")
-		a.expect(0, 2)
-		a.sleep(time.Second / 3) // between the passes of the scanners
-		node := a.site.current()
-		node.fuse.Store(2)
-		_, _ = attempt(a, (*api).Reclaim, &cofferv1.ReclaimRequest{OrderId: "o", BenefitKey: "coupon", Budget: couponBudget, OperationId: "p"})
-		a.until("the crash", node.crashed.Load)
-		a.site.boot()
+		a.hearPaid("shop", "p", 1)
+		a.expect(0, 1)
+		repair := read(a, (*api).GetCase, a.openCases()[0].GetCaseId()).GetRepair()
+
+		// Each node gets one transaction further than the last, until one has committed the repair.
+		for fuse := int64(2); a.balances(couponBudget).GetCommittedMinor() == 0 && fuse < 20; fuse++ {
+			a.sleep(time.Second / 3) // between the passes of the scanners
+			node := a.site.current()
+			node.fuse.Store(fuse)
+			_, _ = attempt(a, execute, repair)
+			a.until("the crash", node.crashed.Load)
+			a.site.boot()
+			a.sleep(2 * scanInterval)
+		}
 		a.expect(1000, 0)
 	})
 }
@@ -87,10 +102,10 @@ func TestExceptionClosesAfterReclaimAndCrash(t *testing.T) {
 // A rejected command changes the order within the grace period, but leaves no entry that would prompt a comparison.
 func TestDifferenceIsFoundAfterARejectedCommand(t *testing.T) {
 	script(t, cofferv1.LateCommit_LATE_COMMIT_REJECT, func(a *agent) {
-		a.hold("coupon", 1000, longHold)
-		must(a, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: "p", OrderId: "o", AmountMinor: 9000, Currency: currency, Channel: channelName})
-		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
-		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "dispute", AmountMinor: new(int64(9000)), Chargeback: true})
+		a.holdCoupon(longHold)
+		a.startPaymentP()
+		must(a, (*api).CommitOrder, commitOfScript("p", 1))
+		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: failed})
 		a.sleep(reconcileGrace / 2)
 		tooMuch := &cofferv1.ReserveRequest{OrderId: "o", BenefitKey: "gift", Budget: couponBudget, AmountMinor: plenty, Currency: currency, Ttl: durationpb.New(longHold)}
 		send(a, (*api).Reserve, tooMuch, ledger.InsufficientBudget)

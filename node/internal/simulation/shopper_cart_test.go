@@ -10,8 +10,16 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// cartFeature makes some shoppers send their whole cart with HoldOrder. They check out like all others.
+// cartFeature makes some shops commit a whole cart themselves.
 const cartFeature = "whole carts"
+
+const (
+	// goodsLine is the only line of a shopper's order. Each of its cartUnits has an equal share of every benefit.
+	goodsLine = "goods"
+	cartUnits = 4
+	// cartDue is what the customer pays in money for a cart, and again for each edit.
+	cartDue = 9000
+)
 
 // cartRefusals are the rejections that a revision may get.
 var cartRefusals = []ledger.Code{
@@ -23,8 +31,13 @@ func (o *order) without(f offer) []*item {
 	return slices.DeleteFunc(slices.Clone(o.cart), func(it *item) bool { return it.offer == f })
 }
 
-// untouched reports whether a payment would buy the next hold. After an empty revision, it would buy that instead.
-func (o *order) untouched() bool { return len(o.attempts) == 0 && o.accepted == 0 }
+// isPayable makes sure that the order has a revision, if only one without benefits. It fails if the order is archived.
+func (o *order) isPayable() bool {
+	if o.accepted == 0 {
+		o.revise(nil)
+	}
+	return o.accepted != 0
+}
 
 // put adds an offer to the cart or changes its amount. Sometimes it takes the place of another benefit.
 func (o *order) put(f offer) {
@@ -48,17 +61,20 @@ func (o *order) holdRequest(cart []*item) *cofferv1.HoldOrderRequest {
 	if o.revision == o.deliveryFrom && len(o.cart) > 0 {
 		o.note("attribute changes")
 	}
+	price := cartDue * (o.purchases + 1)
 	for _, it := range cart {
+		price += it.amount
 		b := &cofferv1.CartBenefit{BenefitKey: it.key, Budget: it.budget, AmountMinor: it.amount}
 		if it.key == cardKey {
 			b.Budget, b.Wallet = "", it.budget
 		}
 		if o.has("quotes", 50) {
-			b.Quote = &cofferv1.Quote{Lines: []*cofferv1.QuoteLine{{LineId: "goods", Quantity: 2, AmountMinor: it.amount}}}
+			b.Quote = &cofferv1.Quote{Lines: []*cofferv1.QuoteLine{{LineId: goodsLine, Quantity: cartUnits, AmountMinor: it.amount}}}
 			b.Quote.Funders = []*cofferv1.QuoteFunder{{FunderId: "brand", Weight: 60}, {FunderId: "shop", Weight: 40}}
 		}
 		request.Benefits = append(request.Benefits, b)
 	}
+	request.Lines = []*cofferv1.PricedLine{{LineId: goodsLine, Quantity: cartUnits, PriceMinor: &price}}
 	return request
 }
 
@@ -106,37 +122,32 @@ func (o *order) revise(cart []*item) {
 			o.abort("the order holds %v after revision %d", held, o.revision)
 		}
 		cart[i].attempt, cart[i].expires = b.GetAttempt(), b.GetExpireTime().AsTime()
-		o.attempts[b.GetBenefitKey()] = b.GetAttempt()
 	}
-	// A hold that had ended is withdrawn like a released one, so an empty cart may look like a cancelled order.
-	o.cart, o.looksCancelled, o.accepted = cart, len(cart) == 0, o.revision
+	o.cart, o.accepted = cart, o.revision
 }
 
 // forgetArchivedCart follows an empty revision that was rejected as too old, which requires that the whole order has
-// been archived. The shopper continues without benefits.
+// been archived. The shopper leaves.
 func (o *order) forgetArchivedCart() {
 	if o.touch(); !o.aged || o.booksOf(o.account).held {
 		o.abort("revision %d was refused as too old, but the order is recent or holds a benefit", o.revision)
 	}
-	o.cart = nil
+	o.cart, o.accepted = nil, 0
 }
 
 // checkOutWhole simulates a shop that commits or releases the whole order itself. It leaves late payments to the shops
-// that handle them one benefit at a time.
+// that report them as facts.
 func checkOutWhole(o *order) {
 	switch {
 	case o.ttl != longHold || len(o.cart) == 0:
-		checkOutDirectly(o)
+		checkOutWithFacts(o)
 	case o.chance(25):
 		o.note("whole orders released")
 		must(o.agent, (*api).ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: o.id, Revision: o.revision})
 		o.end()
 	default:
 		o.note("whole orders committed")
-		commit := &cofferv1.CommitOrderRequest{OrderId: o.id, PaymentId: o.nextID("p")}
-		if o.may("commits without a payment", 30) {
-			commit.PaymentId, commit.Revision = "", o.accepted
-		}
+		commit := o.commitOf(o.nextID("p"), o.accepted)
 		_, refused := send(o.agent, (*api).CommitOrder, commit, ledger.Gone)
 		if refused != "" && !o.wasCommitted(o.cart[0]) {
 			o.abort("the commit was refused with %s while the order was held", refused)
@@ -145,6 +156,10 @@ func checkOutWhole(o *order) {
 			o.editPaid(commit)
 		}
 	}
+}
+
+func (o *order) commitOf(payment string, revision uint64) *cofferv1.CommitOrderRequest {
+	return &cofferv1.CommitOrderRequest{OrderId: o.id, Revision: revision, PaymentId: payment, AmountMinor: new(int64(cartDue))}
 }
 
 func (s *site) current() *process { return s.processes[len(s.processes)-1] }

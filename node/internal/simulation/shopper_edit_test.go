@@ -10,16 +10,15 @@ import (
 // editPaid edits an order that first has paid for. While an edit is held, that payment is reported once more, which
 // must spend nothing. The shopper then pays for the edit, takes it back, or leaves.
 func (o *order) editPaid(first *cofferv1.CommitOrderRequest) {
-	// A success also commits holds that it does not know, so a shop that sends facts only raises paid benefits.
-	withFacts := first.GetPaymentId() == ""
+	withFacts := o.chance(30)
 	for range pick(o.agent, 1, 2, 3) {
-		more, ok := o.holdEdit(!withFacts && o.chance(40))
+		more, ok := o.holdEdit(o.chance(40))
 		if !ok {
 			return
 		}
 		o.note("edits of paid orders")
 		if withFacts {
-			o.submit(o.fact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, o.id+"-first", nil))
+			o.submit(o.success(first.GetPaymentId(), first.GetRevision()))
 		} else {
 			must(o.agent, (*api).CommitOrder, first)
 		}
@@ -33,11 +32,11 @@ func (o *order) editPaid(first *cofferv1.CommitOrderRequest) {
 			send(o.agent, (*api).ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: o.id, Revision: o.revision}, ledger.Gone)
 		case withFacts && o.chance(50):
 			o.note("edits paid by a fact")
-			o.submit(o.fact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, o.nextID("p"), nil))
+			o.submit(o.success(o.nextID("p"), o.revision))
 			o.receive(more)
 			return
 		default: // a held edit keeps the order from the archive, so only the retry of a successful commit can be too old
-			send(o.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: o.id, PaymentId: o.nextID("p"), Revision: pick(o.agent, 0, o.revision)}, ledger.Gone)
+			send(o.agent, (*api).CommitOrder, o.commitOf(o.nextID("p"), o.revision), ledger.Gone)
 			o.receive(more)
 		}
 	}
@@ -67,5 +66,6 @@ func (o *order) with(more item) []*item {
 // receive gives the customer what an edit added.
 func (o *order) receive(more item) {
 	o.cart = o.with(more)
+	o.purchases++
 	o.received[more.budget] += more.amount
 }

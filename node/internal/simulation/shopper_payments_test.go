@@ -1,14 +1,11 @@
 package simulation
 
 import (
-	"time"
-
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 var (
-	// unnamedRefund is a full refund that does not list the returned benefits.
-	unnamedRefund = incident{name: "full refund without lines", kinds: []string{"REFUND_NOT_REVERSED"}, over: true}
 	// contradiction is a channel that reports a failure, and later a success.
 	contradiction = incident{name: "success after a failure", kinds: []string{"STATE_DIFFERS"}}
 	// refusedSuccess is a contradiction that the channel's settings leave to manual review.
@@ -17,11 +14,18 @@ var (
 
 // checkOutWithPayments simulates a shop that registers each payment before sending it to the channel.
 func checkOutWithPayments(o *order) {
+	if o.revision == 0 && o.chance(60) {
+		payOnce(o)
+		return
+	}
+	if !o.isPayable() {
+		return
+	}
 	for o.chance(20) {
 		p := o.startPayment(nil)
 		o.channel.process(o.agent, p, &p.transfer, failed)
 		report(o.agent, &p.transfer, failed)
-		if !o.recoverFromFailure() {
+		if !o.recoverFromFailure() || !o.isPayable() {
 			return
 		}
 	}
@@ -42,7 +46,7 @@ func checkOutWithPayments(o *order) {
 }
 
 func (o *order) newPayment() *payment {
-	p := &payment{transfer: transfer{payment: o.nextID("p"), amount: o.between(50, 200) * 100, result: pending}, account: o.account}
+	p := &payment{transfer: transfer{payment: o.nextID("p"), amount: cartDue, result: pending}, account: o.account}
 	o.channel.payments = append(o.channel.payments, p)
 	o.counts["payments"]++
 	return p
@@ -56,7 +60,9 @@ func (o *order) startPayment(change func(*cofferv1.StartPaymentRequest)) *paymen
 }
 
 func (o *order) register(p *payment, change func(*cofferv1.StartPaymentRequest)) {
-	request := &cofferv1.StartPaymentRequest{PaymentId: p.payment, OrderId: o.id, AmountMinor: p.amount, Currency: currency, Channel: channelName, Attempt: o.attemptToSend()}
+	request := &cofferv1.StartPaymentRequest{
+		PaymentId: p.payment, OrderId: o.id, Revision: max(1, o.accepted), AmountMinor: p.amount, Currency: currency, Channel: channelName,
+	}
 	if change != nil {
 		change(request)
 	}
@@ -68,10 +74,10 @@ func (o *order) register(p *payment, change func(*cofferv1.StartPaymentRequest))
 func payOnce(o *order) {
 	p := o.startPayment(nil)
 	o.judgeLateness(0) // from here on the payment keeps the holds
-	if o.untouched() && o.chance(60) {
-		o.note("slow reserves")
+	if o.revision == 0 {
+		o.note("slow holds")
 		o.prepaid = true
-		o.add()
+		o.reserve(o.offers[0])
 	}
 	o.channel.process(o.agent, p, &p.transfer, succeeded)
 	o.deliver()
@@ -103,14 +109,16 @@ func payBeforeRegistration(o *order) {
 func cancelDuringPayment(o *order) {
 	o.note("cancelled, paid and refunded")
 	p := o.startPayment(nil)
+	sendOnce(o.agent, (*api).ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: o.id, Revision: o.revision}, ledger.Gone)
 	for _, it := range o.cart {
-		o.release(it)
+		it.expires = o.now()
 	}
 	o.channel.process(o.agent, p, &p.transfer, succeeded)
 	o.deliver()
 	report(o.agent, &p.transfer, succeeded)
+	o.judgeLateness(0)
 	o.think()
-	o.refund(p, p.amount, o.chooseReturn(true), o.chance(40), succeeded)
+	o.refund(p, cartUnits, o.chance(40))
 }
 
 // payTwice starts a second payment without waiting for the first.
@@ -128,20 +136,23 @@ func payTwice(o *order) {
 	o.note("orders paid twice")
 	if o.chance(50) {
 		o.suffer(incident{name: "paid twice", kinds: []string{"PART_PAID_TWICE"}, required: anyAmount})
+		o.suffer(incident{name: "overpaid", kinds: []string{"OVERPAID"}, required: cartDue})
 		return
 	}
 	report(o.agent, &first.transfer, succeeded)
 	extra := pick(o.agent, first, second)
-	o.sendRefund(extra, extra.amount, nil, succeeded)
+	o.sendRefund(extra, extra.amount, succeeded)
 }
 
 // payInParts pays by card and by balance.
 func payInParts(o *order) {
 	o.note("orders paid in parts")
-	attempt := o.attemptToSend()
 	var parts []*payment
 	for _, name := range []string{"card", "balance"} {
-		parts = append(parts, o.startPayment(func(r *cofferv1.StartPaymentRequest) { r.Part, r.Parts, r.Attempt = name, 2, attempt }))
+		p := o.newPayment()
+		p.amount /= 2
+		o.register(p, func(r *cofferv1.StartPaymentRequest) { r.Part, r.Parts = name, 2 })
+		parts = append(parts, p)
 	}
 	o.judgeLateness(0)
 	for _, p := range parts {
@@ -167,104 +178,4 @@ func payAfterAll(o *order) {
 	if !o.channel.takesLateSuccess {
 		o.suffer(refusedSuccess)
 	}
-}
-
-// returnGoods refunds a part of the payment or all of it. The refund may fail.
-func returnGoods(o *order, p *payment) {
-	all := o.chance(40)
-	amount := p.rest()
-	if !all {
-		amount = o.partOf(p)
-	}
-	o.refund(p, amount, o.chooseReturn(all), !all || o.chance(70), pick(o.agent, succeeded, succeeded, succeeded, failed))
-}
-
-// partOf returns the amount of a partial refund. It often repeats the previous amount, for a distinct refund.
-func (o *order) partOf(p *payment) int64 {
-	if len(p.refunds) > 0 && p.refunds[0].amount < p.rest() && o.chance(50) {
-		return p.refunds[0].amount
-	}
-	return o.between(1, p.rest()/3)
-}
-
-// refund sends money and benefits back. The ledger is told which benefits only if named is true.
-func (o *order) refund(p *payment, amount int64, lines []*cofferv1.FactLine, named bool, result cofferv1.PaymentResult) {
-	told := lines
-	if !named {
-		told = nil
-	}
-	o.sendRefund(p, amount, told, result)
-	if result == succeeded {
-		o.refunded(p, lines, named)
-	}
-}
-
-func (o *order) sendRefund(p *payment, amount int64, lines []*cofferv1.FactLine, result cofferv1.PaymentResult) {
-	report(o.agent, &p.transfer, succeeded) // the shop refunds only what it knows to be paid
-	r := o.newRefund(p, amount)
-	must(o.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: p.payment, RefundId: r.refund, AmountMinor: partOrAll(amount), Lines: lines})
-	o.touch()
-	o.channel.process(o.agent, p, r, result)
-	if result == failed { // the shop must know before it can refund the money again
-		report(o.agent, r, failed)
-	}
-}
-
-func (o *order) newRefund(p *payment, amount int64) *transfer {
-	r := &transfer{payment: p.payment, refund: o.nextID("r"), amount: amount, result: pending}
-	p.refunds = append(p.refunds, r)
-	return r
-}
-
-// refunded records the consequences of a refund for the order's benefits.
-func (o *order) refunded(p *payment, lines []*cofferv1.FactLine, named bool) {
-	o.takeBack(lines)
-	if p.rest() == 0 {
-		o.forget(latePayment) // nothing is owed for an order whose money went back
-	}
-	if !named {
-		o.suffer(unnamedRefund)
-	}
-}
-
-// refundAtChannel makes a refund in the channel's dashboard. The shop learns of it after the statement, or never.
-func refundAtChannel(o *order, p *payment) {
-	if !o.channel.statements {
-		return
-	}
-	report(o.agent, &p.transfer, succeeded)
-	r := o.newRefund(p, o.partOf(p))
-	b := o.channel.move(p, r, succeeded)
-	o.until("the statement", func() bool { return b.imported })
-	o.touch()
-	if o.chance(20) {
-		return
-	}
-	o.note("refunds first seen in a statement")
-	lines := o.chooseReturn(false)
-	must(o.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: p.payment, RefundId: r.refund, AmountMinor: partOrAll(r.amount), Lines: lines})
-	report(o.agent, r, succeeded)
-	o.touch()
-	o.refunded(p, lines, true)
-}
-
-// chargeBack takes the remaining amount back through the customer's bank.
-func chargeBack(o *order, p *payment) {
-	o.note("chargebacks")
-	if !o.may("early reports", 30) {
-		report(o.agent, &p.transfer, succeeded)
-	} else if o.prepaid { // booked together with its reversal, the payment fails, and a hold that came after it expires
-		o.ended = false
-	}
-	r := o.newRefund(p, p.rest())
-	o.channel.move(p, r, succeeded)
-	o.pause(0, 8*time.Second)
-	lines, named := o.chooseReturn(true), o.chance(50)
-	request := &cofferv1.RefundPaymentRequest{PaymentId: p.payment, RefundId: r.refund, AmountMinor: partOrAll(r.amount), Chargeback: true}
-	if named {
-		request.Lines = lines
-	}
-	must(o.agent, (*api).RefundPayment, request)
-	o.touch()
-	o.refunded(p, lines, named)
 }

@@ -22,7 +22,7 @@ var customers = []string{"c-1", "c-2", "c-3"}
 
 // latePayment is a payment for a hold that had ended, where the budget may refuse it. An approved reclaim stays open
 // while the budget or a limit has no room for it.
-var latePayment = incident{name: "late payment", kinds: []string{"PAID_NOT_COMMITTED", "LATE_COMMIT", "FACT_EXCEPTION", "APPROVAL_ASKED"}, short: true}
+var latePayment = incident{name: "late payment", kinds: []string{"UNDERPAID", "PAID_NOT_COMMITTED", "LATE_COMMIT", "FACT_EXCEPTION", "APPROVAL_ASKED"}, short: true}
 
 // offer is a benefit that a shopper can put into the cart.
 type offer struct{ key, budget string }
@@ -32,8 +32,6 @@ type item struct {
 	offer
 	attempt uint32
 	amount  int64
-	// returned is the part that went back with goods.
-	returned int64
 	// expires is when its hold ends, or ended.
 	expires time.Time
 }
@@ -45,55 +43,67 @@ type order struct {
 	offers []offer
 	ttl    time.Duration
 	cart   []*item
-	// attempts holds each benefit's last attempt; dropped holds the attempt numbers of holds that left the cart.
+	// attempts holds the last attempt of each reservation.
 	attempts map[string]uint32
-	dropped  map[uint32]bool
-	// looksCancelled is true if the last change released the only open hold. A fact without lines cannot distinguish
-	// that from canceling the whole order.
-	looksCancelled bool
-	// whole is true if the shop sends the whole cart with each change, revision is the last that it sent, and accepted
-	// the last that the ledger accepted.
+	// whole is true if the shop sends an order with lines, and false if it only makes reservations. revision is the last
+	// that it sent, and accepted the last that the ledger accepted.
 	whole              bool
 	revision, accepted uint64
 	// deliveryFrom is the first revision that has an attribute for the delivery method, or 0.
 	deliveryFrom uint64
-	// prepaid is true if the payment came before the first hold, so the ledger commits whichever cart comes first.
+	// purchases counts the revisions that the customer has paid for, and returned the units that have come back.
+	purchases, returned int64
+	// prepaid is true if the payment came before its revision.
 	prepaid bool
 	// serial numbers the order's payments, refunds and facts.
 	serial int
 }
 
+// style is a way to check out. Only an order has payments and facts.
+type style struct {
+	whole    bool
+	checkOut func(*order)
+}
+
 func startShoppers(a *agent) {
-	var styles []func(*order)
+	withPayments, withFacts, directly := style{true, checkOutWithPayments}, style{true, checkOutWithFacts}, style{false, checkOutDirectly}
+
+	var styles []style
 	if a.has("registered payments", 85) {
-		styles = append(styles, checkOutWithPayments, checkOutWithPayments)
+		styles = append(styles, withPayments, withPayments)
 	}
 	if a.has("bare facts", 70) {
-		styles = append(styles, checkOutWithFacts)
+		styles = append(styles, withFacts)
 	}
-	if a.has("direct commits", 40) || len(styles) == 0 {
-		styles = append(styles, checkOutDirectly)
+	if a.has(cartFeature, 60) {
+		styles = append(styles, style{true, checkOutWhole})
 	}
+	if a.has("direct commits", 60) || len(styles) == 0 {
+		styles = append(styles, directly)
+	}
+	a.remedies["UNDERPAID"], a.remedies["OVERPAID"] = sendMissedCalls, acceptExcess
+
 	offers := []offer{{"shipping", shippingBudget}, {"coupon:A", couponBudget}, {"coupon:B", couponBudget}, {"welcome", scarceBudget}}
 	if len(a.sites) > 1 {
 		shared := offer{"global", sharedBudget}
 		offers = append(offers, shared)
-		a.spawnShoppers(a.sites[1], shoppersPerSite/2, []offer{shared}, checkOutWithFacts, checkOutDirectly)
+		a.spawnShoppers(a.sites[1], shoppersPerSite/2, []offer{shared}, withFacts, directly)
 	}
 	a.spawnShoppers(a.home, shoppersPerSite, offers, styles...)
 }
 
-func (w *world) spawnShoppers(s *site, n int, offers []offer, styles ...func(*order)) {
+func (w *world) spawnShoppers(s *site, n int, offers []offer, styles ...style) {
 	for i := range n {
 		w.spawn(fmt.Sprint("o-", s.name, "-", i), s, roleShop, func(a *agent) {
 			a.pause(0, arrivalPeriod)
 			a.counts["orders"]++
-			o := &order{agent: a, account: a.openAccount(a.topic), offers: offers, ttl: longHold, attempts: map[string]uint32{}, dropped: map[uint32]bool{}}
+			o := &order{agent: a, account: a.openAccount(a.topic), offers: offers, ttl: longHold, attempts: map[string]uint32{}}
 			o.customer = pick(a, customers...)
 			if a.may("short holds", 35) {
 				o.ttl = shortHold
 			}
-			o.whole = a.has(cartFeature, 60) && a.chance(60)
+			style := pick(a, styles...)
+			o.whole = style.whole
 			if o.whole && a.has("attribute changes", 70) {
 				o.deliveryFrom = a.random(o.id + " delivery").Uint64N(6)
 			}
@@ -108,11 +118,7 @@ func (w *world) spawnShoppers(s *site, n int, offers []offer, styles ...func(*or
 				o.note("abandoned orders")
 				return
 			}
-			if o.whole && o.chance(25) {
-				checkOutWhole(o)
-				return
-			}
-			pick(a, styles...)(o)
+			style.checkOut(o)
 		})
 	}
 }
@@ -152,11 +158,10 @@ func (o *order) reserve(f offer) {
 	}, expected...)
 	if refused != "" {
 		o.counts["refused benefits"]++
-		o.dropped[it.attempt] = true
 		return
 	}
 	it.expires = outcome.GetExpireTime().AsTime()
-	o.cart, o.looksCancelled = append(o.cart, it), false
+	o.cart = append(o.cart, it)
 }
 
 // remove takes a benefit out of the cart.
@@ -166,9 +171,7 @@ func (o *order) remove(it *item) {
 		return
 	}
 	o.release(it)
-	o.dropped[it.attempt] = true
 	o.cart = slices.DeleteFunc(o.cart, func(other *item) bool { return other == it })
-	o.looksCancelled = !slices.ContainsFunc(o.cart, func(other *item) bool { return other.expires.After(o.now()) })
 }
 
 func (o *order) release(it *item) {
@@ -248,48 +251,10 @@ func (o *order) judgeLateness(margin time.Duration) {
 // deliver gives the customer the benefits of the cart.
 func (o *order) deliver() {
 	o.end()
+	o.purchases++
 	for _, it := range o.cart {
 		o.received[it.budget] += it.amount
 	}
-}
-
-// chooseReturn picks the benefits that go back with returned goods: all that is left, or a part of one.
-func (o *order) chooseReturn(all bool) (lines []*cofferv1.FactLine) {
-	for _, it := range o.cart {
-		left := it.amount - it.returned
-		if left == 0 {
-			continue
-		}
-		line := &cofferv1.FactLine{BenefitKey: it.key, Attempt: it.attempt, AmountMinor: new(left)}
-		if !all {
-			line.AmountMinor = new(o.between(1, left))
-			return []*cofferv1.FactLine{line}
-		}
-		lines = append(lines, line)
-	}
-	return lines
-}
-
-// takeBack records that the customer has given benefits back.
-func (o *order) takeBack(lines []*cofferv1.FactLine) {
-	o.counts["returns"]++
-	for _, l := range lines {
-		it := o.cart[slices.IndexFunc(o.cart, func(it *item) bool { return it.key == l.GetBenefitKey() })]
-		it.returned += l.GetAmountMinor()
-		o.received[it.budget] -= l.GetAmountMinor()
-	}
-}
-
-// attemptToSend returns the attempt that the shop sends for the whole order: none, or the highest in the cart if no
-// dropped hold has the same number.
-func (o *order) attemptToSend() (attempt uint32) {
-	for _, it := range o.cart {
-		attempt = max(attempt, it.attempt)
-	}
-	if o.whole || o.dropped[attempt] || o.chance(50) {
-		return 0
-	}
-	return attempt
 }
 
 // wasCommitted looks up a benefit, as a shop must when its command is rejected as too old.
@@ -299,13 +264,13 @@ func (o *order) wasCommitted(it *item) bool {
 	})
 }
 
-func (o *order) wasReturned(l *cofferv1.FactLine) bool {
+func (o *order) wasReturned(l *cofferv1.ReverseRequest) bool {
 	return slices.ContainsFunc(read(o.agent, explainOrder, o.id).GetReservations(), func(r *cofferv1.Reservation) bool {
 		return r.GetBenefitKey() == l.GetBenefitKey() && r.GetAttempt() == l.GetAttempt() && r.GetReversedMinor() == l.GetAmountMinor()
 	})
 }
 
-// checkOutDirectly simulates a shop that commits and refunds each benefit itself, and follows the ledger's responses.
+// checkOutDirectly simulates a shop that commits and refunds each reservation itself, and follows the ledger's responses.
 func checkOutDirectly(o *order) {
 	var spent []*item
 	for _, it := range o.cart {
@@ -337,11 +302,21 @@ func checkOutDirectly(o *order) {
 		return
 	}
 	o.think()
-	for _, l := range o.chooseReturn(o.chance(50)) {
-		request := &cofferv1.ReverseRequest{OrderId: o.id, BenefitKey: l.GetBenefitKey(), Attempt: l.GetAttempt(), RefundId: o.nextID("r"), AmountMinor: l.GetAmountMinor()}
-		_, refused := send(o.agent, (*api).Reverse, request, ledger.ApprovalRequired, ledger.Gone)
-		if refused != ledger.Gone || o.wasReturned(l) { // a retry may come after the retention period
-			o.takeBack([]*cofferv1.FactLine{l})
-		}
+	if o.chance(50) {
+		o.reverse(spent[0], o.between(1, spent[0].amount))
+		return
+	}
+	for _, it := range spent {
+		o.reverse(it, it.amount)
+	}
+}
+
+// reverse refunds an amount of a reservation.
+func (o *order) reverse(it *item, amount int64) {
+	request := &cofferv1.ReverseRequest{OrderId: o.id, BenefitKey: it.key, Attempt: it.attempt, RefundId: o.nextID("r"), AmountMinor: amount}
+	_, refused := send(o.agent, (*api).Reverse, request, ledger.ApprovalRequired, ledger.Gone)
+	if refused != ledger.Gone || o.wasReturned(request) { // a retry may come after the retention period
+		o.counts["returns"]++
+		o.received[it.budget] -= amount
 	}
 }

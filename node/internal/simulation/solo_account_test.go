@@ -8,21 +8,19 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// loseWebhooks loses the payment of a cart with a total, and later the refund of its last goods. Order files reveal both,
-// a statement repeats the first refund, and the lost calls arrive after their repairs. In the end that last refund fails.
+// loseWebhooks loses the payment of a cart, and later the refund of its last goods. Order files reveal both,
+// a statement repeats the first refund, and the lost calls arrive after their repairs. In the end that last payout fails, and is owed again.
 func loseWebhooks(s *solo) {
 	budget, wallet := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{}), s.ownWallet(nil)
 	s.give(wallet, "value", &cofferv1.GrantRequest{AmountMinor: 500})
 
 	coupon := benefit(s.benefit, budget, 100)
-	coupon.Quote = coatAndHat(60, 40)
-	card := &cofferv1.CartBenefit{BenefitKey: "card", Wallet: wallet, AmountMinor: 500, Quote: coatAndHat(300, 200)}
+	card := &cofferv1.CartBenefit{BenefitKey: "card", Wallet: wallet, AmountMinor: 500}
 
 	ttl := pick(s.agent, time.Second, longHold)
 	cart := s.cartRequest(1, ttl, coupon, card)
-	cart.TotalMinor = new(int64(1000))
+	cart.Lines = coatAndHat(600, 400)
 	must(s.agent, (*api).HoldOrder, cart)
-	s.received[budget], s.received[wallet] = 60, 300
 
 	// An order that changes during its comparison can be listed with a difference that has no case yet.
 	if ttl != longHold {
@@ -47,13 +45,14 @@ func loseWebhooks(s *solo) {
 
 	line.RefundedMinor, line.FullyRefunded = line.PaidMinor, true
 	s.repairUntilAgreed(line)
-	must(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "re_2", PaymentId: payment, Everything: true})
+	approved(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "all", Everything: true})
+	must(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "re_2", PaymentId: payment, PaymentAmountMinor: new(int64(240))})
 	s.expectFunds(budget, 1000, 0)
 	s.expectFunds(wallet, 500, 0)
 
-	approved(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "re_2", Undo: true})
-	s.expectFunds(budget, 940, 0)
-	s.expectFunds(wallet, 200, 0)
+	approved(s.agent, (*api).RefundOrder, s.undoRequest("re_2"))
+	s.awaitOwed(240)
+	s.expectFunds(wallet, 500, 0)
 	s.awaitCriticalCases(0)
 }
 

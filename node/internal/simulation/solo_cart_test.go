@@ -11,11 +11,27 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
+// goods returns the lines of a cart with one item.
+func goods(price int64) []*cofferv1.PricedLine {
+	return []*cofferv1.PricedLine{{LineId: goodsLine, PriceMinor: &price}}
+}
+
+// cartRequest returns a revision with goods of 5,000.
 func (s *solo) cartRequest(revision uint64, ttl time.Duration, benefits ...*cofferv1.CartBenefit) *cofferv1.HoldOrderRequest {
 	return &cofferv1.HoldOrderRequest{
-		OrderId: s.id, Revision: revision, Currency: currency, Ttl: durationpb.New(ttl), Benefits: benefits,
+		OrderId: s.id, Revision: revision, Currency: currency, Ttl: durationpb.New(ttl), Lines: goods(5000), Benefits: benefits,
 		Attributes: map[string]string{"customer": s.id},
 	}
+}
+
+// holdCart sends a revision that must be accepted, and notes what it has due.
+func (s *solo) holdCart(request *cofferv1.HoldOrderRequest) {
+	s.due[request.GetRevision()] = must(s.agent, (*api).HoldOrder, request).DueMinor
+}
+
+// commitOf returns the plain commit of the payment for what a revision has due.
+func (s *solo) commitOf(revision uint64) *cofferv1.CommitOrderRequest {
+	return &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: revision, PaymentId: s.paymentOf(revision), AmountMinor: s.due[revision]}
 }
 
 func benefit(key, budget string, amount int64) *cofferv1.CartBenefit {
@@ -28,7 +44,7 @@ func askForTooMuch(s *solo) {
 	large := s.ownBudget("large", funds, &cofferv1.CreateBudgetRequest{Buckets: pick[uint32](s.agent, 1, 3)})
 	small := s.ownBudget("small", 100, &cofferv1.CreateBudgetRequest{})
 	coupon := s.between(2, 6) * 100
-	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, benefit("coupon", large, coupon)))
+	s.holdCart(s.cartRequest(1, longHold, benefit("coupon", large, coupon)))
 
 	// A shorter time to live leaves the expiry alone, so the amount is all that shows the increase.
 	raised := s.cartRequest(2, longHold/2, benefit("coupon", large, coupon+100), benefit("gift", large, 100), benefit("bonus", small, 101))
@@ -40,12 +56,12 @@ func askForTooMuch(s *solo) {
 	mustFail(s.agent, (*api).HoldOrder, swapped, ledger.InsufficientBudget)
 	s.expectFunds(large, funds-coupon, coupon)
 
-	paid := coupon
+	paid, revision := coupon, uint64(1)
 	if s.chance(50) {
-		must(s.agent, (*api).HoldOrder, s.cartRequest(4, longHold, benefit("coupon", large, 100), benefit("gift", large, funds-100)))
-		paid = funds
+		s.holdCart(s.cartRequest(4, longHold, benefit("coupon", large, 100), benefit("gift", large, funds-100)))
+		paid, revision = funds, 4
 	}
-	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, PaymentId: s.id + "-p"})
+	must(s.agent, (*api).CommitOrder, s.commitOf(revision))
 	s.received[large], s.ended = paid, true
 	s.expectFunds(large, funds-paid, 0)
 }
@@ -56,7 +72,7 @@ func reviseWithinLimit(s *solo) {
 	revision := uint64(0)
 	revise := func(coupon *cofferv1.CartBenefit, shipping, wantCoupon int64) {
 		revision++
-		must(s.agent, (*api).HoldOrder, s.cartRequest(revision, longHold, coupon, benefit("shipping", second, shipping)))
+		s.holdCart(s.cartRequest(revision, longHold, coupon, benefit("shipping", second, shipping)))
 		s.expectFunds(first, plenty-wantCoupon, wantCoupon)
 		s.received[first], s.received[second] = wantCoupon, shipping
 	}
@@ -66,7 +82,7 @@ func reviseWithinLimit(s *solo) {
 	revise(benefit("coupon", first, 200), soloAllowance-200, 200)
 	revise(asMuchAsPossible, soloAllowance-200, 200)
 	revise(asMuchAsPossible, 500, soloAllowance-500)
-	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, PaymentId: s.id + "-p"})
+	must(s.agent, (*api).CommitOrder, s.commitOf(revision))
 	s.expectAllowance(0)
 }
 
@@ -81,15 +97,15 @@ func reviseCodeAndCredit(s *solo) {
 		code   string
 		credit int64
 	}{{dropped, 200}, {dropped, 500}, {kept, 400}, {kept, 100}} {
-		must(s.agent, (*api).HoldOrder, s.cartRequest(uint64(i+1), longHold,
+		s.holdCart(s.cartRequest(uint64(i+1), longHold,
 			&cofferv1.CartBenefit{BenefitKey: s.benefit, Code: step.code, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 300},
 			&cofferv1.CartBenefit{BenefitKey: "credit", Wallet: wallet, AmountMinor: step.credit}))
 		s.expectCredits(wallet, 600-step.credit, map[string]int64{"first": max(0, 300-step.credit), "second": min(300, 600-step.credit)})
 	}
-	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, PaymentId: s.id + "-p"})
+	must(s.agent, (*api).CommitOrder, s.commitOf(4))
 	s.expectUses(droppedID, 0)
 	s.expectUses(keptID, 1)
-	must(s.agent, (*api).Reverse, s.refundRequest("r", 50)) // the shop does not know that the second attempt was paid
+	must(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "r", AmountsMinor: map[string]int64{s.benefit: 50}})
 	s.received[vouchers], s.received[wallet] = 250, 100
 }
 
@@ -103,19 +119,19 @@ func payWithManyCards(s *solo) {
 		cards = append(cards, &cofferv1.CartBenefit{BenefitKey: name, Wallet: wallet, AmountMinor: 60})
 	}
 
-	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, cards...))
-	must(s.agent, (*api).HoldOrder, s.cartRequest(2, longHold, cards[1:]...))
-	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2, PaymentId: s.id + "-p", Paid: true})
+	s.holdCart(s.cartRequest(1, longHold, cards...))
+	s.holdCart(s.cartRequest(2, longHold, cards[1:]...))
+	s.payRevision(2)
 	for _, card := range cards[1:] {
 		s.received[card.GetWallet()] = 60
 	}
 }
 
-// overfillCart adds so many single benefits to a cart that its payment opens a case, and then commits them one by one.
+// overfillCart makes so many reservations under one ID that its payment opens a case, and then commits them one by one.
 func overfillCart(s *solo) {
 	const coupon, extras = 500, 150
 	budget := s.ownBudget("budget", coupon+extras, &cofferv1.CreateBudgetRequest{})
-	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, benefit(s.benefit, budget, coupon)))
+	must(s.agent, (*api).Reserve, s.reserveRequest(budget, coupon))
 
 	forEachExtra := func(template *cofferv1.Command) {
 		request := &cofferv1.ExecuteBulkRequest{Template: template}
@@ -166,8 +182,8 @@ func payBesideTopUps(s *solo) {
 	for i, wallet := range wallets {
 		beside(fmt.Sprint("cart", i), func(s *solo) {
 			credit := &cofferv1.CartBenefit{BenefitKey: "credit", Wallet: wallet, AmountMinor: 60}
-			must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, benefit(s.benefit, sale, 50), benefit("ship", shipping, 5), credit))
-			must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, PaymentId: s.id + "-p"})
+			s.holdCart(s.cartRequest(1, longHold, benefit(s.benefit, sale, 50), benefit("ship", shipping, 5), credit))
+			must(s.agent, (*api).CommitOrder, s.commitOf(1))
 			s.received[sale], s.received[shipping], s.received[wallet] = 50, 5, 60
 		})
 		beside(fmt.Sprint("charge", i), func(s *solo) {

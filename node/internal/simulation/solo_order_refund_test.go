@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"net/http"
 	"time"
@@ -10,7 +11,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// holdShirts holds three shirts, each with a discount of 100 from a budget of 1000, and 200 from a gift card of 600.
+// holdShirts holds three shirts of 3,300, each with a discount of 100 from a budget of 1000, and 200 from a gift card of 600.
 func (s *solo) holdShirts() (budget, card string) {
 	budget = s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{Buckets: pick[uint32](s.agent, 1, 3)})
 	card = s.ownWallet(nil)
@@ -19,12 +20,10 @@ func (s *solo) holdShirts() (budget, card string) {
 	for _, b := range benefits {
 		b.Quote = &cofferv1.Quote{Lines: []*cofferv1.QuoteLine{{LineId: "shirt", Quantity: 3, AmountMinor: b.GetAmountMinor()}}}
 	}
-	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, benefits...))
+	cart := s.cartRequest(1, longHold, benefits...)
+	cart.Lines = []*cofferv1.PricedLine{{LineId: "shirt", Quantity: 3, PriceMinor: new(int64(9900))}}
+	s.holdCart(cart)
 	return budget, card
-}
-
-func (s *solo) payShirts() {
-	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 1, PaymentId: s.id + "-p", Paid: true})
 }
 
 func (s *solo) returnShirts(refund string, units int64) *cofferv1.RefundOrderRequest {
@@ -38,7 +37,7 @@ func (s *solo) undoRequest(refund string) *cofferv1.RefundOrderRequest {
 // refundWholeOrder returns a shirt. The refund fails after the customer has put the gift card's share in another cart.
 func refundWholeOrder(s *solo) {
 	budget, card := s.holdShirts()
-	s.payShirts()
+	s.payRevision(1)
 	approved(s.agent, (*api).RefundOrder, s.returnShirts("one", 1))
 	mustFail(s.agent, (*api).RefundOrder, s.returnShirts("too many", 4), ledger.RefundExceedsCommit)
 	s.expectFunds(budget, 800, 0)
@@ -61,28 +60,41 @@ func refundWholeOrder(s *solo) {
 	}
 }
 
-// failReturnAtChannel returns a shirt, and the bank rejects the registered refund of the same ID.
+// failReturnAtChannel returns a shirt, and the bank sends the registered refund back. The money is then owed again.
 func failReturnAtChannel(s *solo) {
 	budget, card := s.holdShirts()
 	payment := s.id + "-p"
 	must(s.agent, (*api).StartPayment, &cofferv1.StartPaymentRequest{
-		PaymentId: payment, OrderId: s.id, AmountMinor: 9000, Currency: currency, Channel: "bank",
+		PaymentId: payment, OrderId: s.id, Revision: 1, AmountMinor: 9000, Currency: currency, Channel: "bank",
 	})
 	must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, Result: succeeded})
 	s.awaitFunds(budget, 700, 0)
+	approved(s.agent, (*api).RefundOrder, s.returnShirts("shirt", 1))
+	s.received[budget], s.received[card] = 200, 400
+	s.awaitOwed(3000)
+
 	must(s.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: payment, RefundId: "r", AmountMinor: new(int64(3000))})
-	approved(s.agent, (*api).RefundOrder, s.returnShirts("r", 1))
-	s.expectFunds(card, 200, 0)
+	// A duplicate of the success could arrive after the failure, and contradict it.
+	sendOnce(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, RefundId: "r", Result: succeeded})
+	s.awaitOwed(0)
+
 	must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, RefundId: "r", Result: failed})
-	s.received[budget], s.received[card] = 300, 600
+	s.awaitOwed(3000)
+	s.expectFunds(card, 200, 0)
 }
 
-// awaitDebt waits until the open cases of the order's facts add up to the given amount.
+func (s *solo) awaitOwed(amount int64) {
+	s.until(fmt.Sprint("the order to owe ", amount), func() bool {
+		return read(s.agent, (*api).GetOrder, &cofferv1.GetOrderRequest{OrderId: s.id}).GetOrder().GetOwedMinor() == amount
+	})
+}
+
+// awaitDebt waits until the order's open case says that the given amount is missing, or none is open.
 func (s *solo) awaitDebt(amount int64) {
 	s.until("the case of the undo", func() bool {
 		sum := int64(0)
 		for _, c := range s.operator.openCases() {
-			if c.GetKind() == "FACT_EXCEPTION" && c.GetOrderId() == s.id {
+			if c.GetKind() == "UNDERPAID" && c.GetOrderId() == s.id {
 				sum += c.GetAmountMinor()
 			}
 		}
@@ -95,17 +107,17 @@ func (s *solo) awaitDebt(amount int64) {
 func reportRefundsInAnyOrder(s *solo) {
 	budget, card := s.holdShirts()
 	spent := s.followOrders(budget, card)
-	dispute := &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "dispute", Everything: true, KeepWallets: s.chance(50)}
-	webhooks := []*cofferv1.RefundOrderRequest{
-		nil, s.returnShirts("failed", 2), s.undoRequest("failed"), s.returnShirts("again", 2), dispute, s.undoRequest("dispute"),
+	refund := func(request *cofferv1.RefundOrderRequest) func() {
+		request.PaymentId = s.paymentOf(1)
+		return func() { must(s.agent, (*api).RefundOrder, request) }
+	}
+	webhooks := []func(){
+		func() { s.payRevision(1) },
+		refund(s.returnShirts("failed", 2)), refund(s.undoRequest("failed")), refund(s.returnShirts("again", 2)),
+		func() { s.returnPayment("dispute", 1, s.chance(50)) }, refund(s.undoRequest("dispute")),
 	}
 	for _, i := range s.rng.Perm(len(webhooks)) {
-		if request := webhooks[i]; request == nil {
-			s.payShirts()
-		} else {
-			request.PaymentId = s.id + "-p"
-			must(s.agent, (*api).RefundOrder, request)
-		}
+		webhooks[i]()
 		s.pause(0, time.Second)
 	}
 	s.received[budget], s.received[card] = 100, 200

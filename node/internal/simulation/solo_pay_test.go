@@ -52,30 +52,3 @@ func (s *solo) cancelBeforeReserve(budget string) {
 	send(s.agent, (*api).Resolve, &cofferv1.ResolveRequest{OrderId: s.id, BenefitKey: s.benefit, Operation: cofferv1.Operation_OPERATION_RESERVE}, ledger.Gone)
 	mustFail(s.agent, (*api).Reserve, s.reserveRequest(budget, 100), ledger.Voided, ledger.Gone)
 }
-
-// payByInstalmentFacts reports a deposit, a failure and the order's completion. A late payment follows, and two
-// refunds that are cancelled: one afterwards, and one before it is reported.
-func payByInstalmentFacts(s *solo) {
-	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{
-		Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM},
-	})
-	part := func(amount int64) *cofferv1.FactLine {
-		return &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: new(amount)}
-	}
-	must(s.agent, (*api).Reserve, s.reserveRequest(budget, 1000))
-	s.tellFact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "deposit", part(300))
-	s.awaitFunds(budget, 0, 700)
-	s.tellFact(cofferv1.FactKind_FACT_KIND_PAYMENT_FAILED, "declined")
-	s.expectFunds(budget, 0, 700)
-	s.tellFact(cofferv1.FactKind_FACT_KIND_ORDER_COMPLETED, "")
-	s.awaitFunds(budget, 700, 0)
-	s.tellFact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "late", part(200))
-	s.awaitFunds(budget, 500, 0)
-	s.tellFact(cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, "r", part(150))
-	s.awaitFunds(budget, 650, 0)
-	s.tellFact(cofferv1.FactKind_FACT_KIND_REFUND_CANCELLED, "r")
-	s.awaitFunds(budget, 500, 0)
-	s.tellFact(cofferv1.FactKind_FACT_KIND_REFUND_CANCELLED, "overtaken")
-	s.tellFact(cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, "overtaken", part(100))
-	s.received[budget] = 500
-}

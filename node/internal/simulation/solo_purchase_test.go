@@ -11,15 +11,18 @@ func (s *solo) paymentOf(revision uint64) string { return fmt.Sprint(s.id, "-p",
 
 // payRevision reports the success of that payment, and returns the note.
 func (s *solo) payRevision(revision uint64) string {
-	request := &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: revision, PaymentId: s.paymentOf(revision), Paid: true}
+	request := s.commitOf(revision)
+	request.Paid = true
 	return must(s.agent, (*api).CommitOrder, request).GetNote()
 }
 
 // returnPayment reports that all of a revision's payment has gone back.
 func (s *solo) returnPayment(refund string, revision uint64, chargeback bool) {
-	must(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{
-		OrderId: s.id, RefundId: refund, PaymentId: s.paymentOf(revision), Everything: true, KeepWallets: chargeback,
-	})
+	request := &cofferv1.ReversePaymentRequest{OrderId: s.id, ReversalId: refund, PaymentId: s.paymentOf(revision), Wallets: returnWallets}
+	if chargeback {
+		request.Wallets = keepWallets
+	}
+	must(s.agent, (*api).ReversePayment, request)
 }
 
 func (s *solo) returnLine(refund, line string) {
@@ -28,10 +31,8 @@ func (s *solo) returnLine(refund, line string) {
 	})
 }
 
-func coatAndHat(coat, hat int64) *cofferv1.Quote {
-	return &cofferv1.Quote{Lines: []*cofferv1.QuoteLine{
-		{LineId: "coat", Quantity: 1, AmountMinor: coat}, {LineId: "hat", Quantity: 1, AmountMinor: hat},
-	}}
+func coatAndHat(coat, hat int64) []*cofferv1.PricedLine {
+	return []*cofferv1.PricedLine{{LineId: "coat", PriceMinor: &coat}, {LineId: "hat", PriceMinor: &hat}}
 }
 
 func (s *solo) awaitCriticalCases(want int) {
@@ -51,8 +52,8 @@ func payCartTwice(s *solo) {
 	card := s.ownWallet(nil)
 	s.give(card, "value", &cofferv1.GrantRequest{AmountMinor: 500})
 	gift := &cofferv1.CartBenefit{BenefitKey: "gift", Wallet: card, AmountMinor: 500}
-	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, gift))
-	must(s.agent, (*api).HoldOrder, s.cartRequest(2, longHold, gift))
+	s.holdCart(s.cartRequest(1, longHold, gift))
+	s.holdCart(s.cartRequest(2, longHold, gift))
 
 	first := pick[uint64](s.agent, 1, 2)
 	s.payRevision(first)
@@ -72,11 +73,13 @@ func payCartTwice(s *solo) {
 	s.expectFunds(card, 0, 0)
 }
 
-// chargeBackEdit disputes both payments of an edited order, and loses the dispute about the edit.
+// chargeBackEdit disputes both payments of an edited order, and loses both disputes, first that about the edit.
 func chargeBackEdit(s *solo) {
 	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{})
 	for i, amount := range []int64{100, 120} {
-		must(s.agent, (*api).HoldOrder, s.cartRequest(uint64(i+1), longHold, benefit("coupon", budget, amount)))
+		cart := s.cartRequest(uint64(i+1), longHold, benefit("coupon", budget, amount))
+		cart.Lines = goods(10 * amount)
+		s.holdCart(cart)
 		s.payRevision(uint64(i + 1))
 	}
 
@@ -86,21 +89,25 @@ func chargeBackEdit(s *solo) {
 	s.awaitFunds(budget, 1000, 0)
 
 	must(s.agent, (*api).RefundOrder, s.undoRequest("edit"))
-	s.received[budget] = 20
 	s.expectFunds(budget, 980, 0)
+	must(s.agent, (*api).RefundOrder, s.undoRequest("order"))
+	s.received[budget] = 120
+	s.expectFunds(budget, 880, 0)
 }
 
 // editAfterReturn returns the coat and takes a dearer hat. The coat's refund fails before the edit is paid.
 func editAfterReturn(s *solo) {
 	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{})
-	coupon := benefit("coupon", budget, 100)
-	coupon.Quote = coatAndHat(60, 40)
-	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, coupon))
+	cart := s.cartRequest(1, longHold, benefit("coupon", budget, 100))
+	cart.Lines = coatAndHat(600, 400)
+	s.holdCart(cart)
 	s.payRevision(1)
 	s.returnLine("failed", "coat")
 
-	must(s.agent, (*api).HoldOrder, s.cartRequest(2, longHold, benefit("coupon", budget, 90)))
-	must(s.agent, (*api).RefundOrder, s.undoRequest("failed"))
+	edit := s.cartRequest(2, longHold, benefit("coupon", budget, 90))
+	edit.Lines = []*cofferv1.PricedLine{{LineId: "hat", PriceMinor: new(int64(1200))}}
+	s.holdCart(edit)
+	s.due[2] = must(s.agent, (*api).RefundOrder, s.undoRequest("failed")).DueMinor
 	s.payRevision(2)
 	s.expectFunds(budget, 850, 0)
 
@@ -116,17 +123,17 @@ func shareLines(s *solo) {
 	s.give(card, "value", &cofferv1.GrantRequest{AmountMinor: 101})
 
 	request := s.cartRequest(1, longHold,
-		&cofferv1.CartBenefit{BenefitKey: "gift", Wallet: card, AmountMinor: 200, UpTo: true, Quote: coatAndHat(100, 100)},
-		&cofferv1.CartBenefit{BenefitKey: "rest", Budget: budget, AmountMinor: 200, UpTo: true, Quote: coatAndHat(100, 100)},
+		&cofferv1.CartBenefit{BenefitKey: "gift", Wallet: card, AmountMinor: 200, UpTo: true},
+		&cofferv1.CartBenefit{BenefitKey: "rest", Budget: budget, AmountMinor: 200, UpTo: true},
 	)
-	request.UpToTotalMinor = 200
-	must(s.agent, (*api).HoldOrder, request)
+	request.Lines = coatAndHat(100, 100)
+	s.holdCart(request)
 	s.payRevision(1)
 
 	s.returnLine("coat", "coat")
-	s.received[card], s.received[budget] = 50, 50
-	s.expectFunds(card, 51, 0)
-	s.expectFunds(budget, 950, 0)
+	s.received[card], s.received[budget] = 51, 49
+	s.expectFunds(card, 50, 0)
+	s.expectFunds(budget, 951, 0)
 }
 
 // failRefundOfReplacedCard returns a coat, and buys more under the same benefit keys. Then the coat's refund fails.
@@ -135,15 +142,19 @@ func failRefundOfReplacedCard(s *solo) {
 	wallet := s.ownWallet(nil)
 	s.give(wallet, "value", &cofferv1.GrantRequest{AmountMinor: 500})
 
-	card := &cofferv1.CartBenefit{BenefitKey: "first", Wallet: wallet, AmountMinor: 100, Quote: coatAndHat(100, 0)}
+	card := &cofferv1.CartBenefit{BenefitKey: "first", Wallet: wallet, AmountMinor: 100, LineIds: []string{"coat"}}
 	coupon := benefit("second", budget, 30)
-	coupon.Quote = coatAndHat(30, 0)
-	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, card, coupon))
+	coupon.LineIds = []string{"coat"}
+	cart := s.cartRequest(1, longHold, card, coupon)
+	cart.Lines = coatAndHat(130, 400)
+	s.holdCart(cart)
 	s.payRevision(1)
 	s.returnLine("failed", "coat")
 
 	card = &cofferv1.CartBenefit{BenefitKey: "second", Wallet: wallet, AmountMinor: 7}
-	must(s.agent, (*api).HoldOrder, s.cartRequest(2, longHold, benefit("first", budget, 5), card))
+	edit := s.cartRequest(2, longHold, benefit("first", budget, 5), card)
+	edit.Lines = append(goods(50), cart.GetLines()[1])
+	s.holdCart(edit)
 	s.payRevision(2)
 
 	must(s.agent, (*api).RefundOrder, s.undoRequest("failed"))

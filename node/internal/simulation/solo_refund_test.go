@@ -122,25 +122,3 @@ func (s *solo) refundToClosedBudget(name, sink string) (budget string) {
 	s.received[budget] = 350
 	return budget
 }
-
-// failRefundAtChannel gets a refund that the bank later sends back, so the customer keeps the goods and the benefit.
-func failRefundAtChannel(s *solo) {
-	budget, payment := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{}), s.id+"-p"
-	must(s.agent, (*api).Reserve, s.reserveRequest(budget, 600))
-
-	// A line of 0 must not pass for one without an amount, which spends the whole hold.
-	mustFail(s.agent, submitFact, &cofferv1.NewFact{
-		Source: "solo", EventId: s.id + "-zero", Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: s.id, ReferenceId: "zero",
-		Lines: []*cofferv1.FactLine{{BenefitKey: s.benefit, AmountMinor: new(int64(0))}},
-	}, ledger.InvalidArgument)
-
-	must(s.agent, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: payment, OrderId: s.id, AmountMinor: 9000, Currency: currency, Channel: "bank"})
-	must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, Result: succeeded})
-	lines := []*cofferv1.FactLine{{BenefitKey: s.benefit, AmountMinor: new(int64(200))}}
-	must(s.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: payment, RefundId: "r", AmountMinor: new(int64(3000)), Lines: lines})
-	// A duplicate of the success could arrive after the failure, and contradict it.
-	sendOnce(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, RefundId: "r", Result: succeeded})
-	s.awaitFunds(budget, 600, 0)
-	must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, RefundId: "r", Result: failed})
-	s.received[budget] = 600
-}

@@ -14,10 +14,10 @@ import (
 // mendFromOrderFile forgets to commit a paid order and to refund a cancelled one. The shop's order file reveals both.
 func mendFromOrderFile(s *solo) {
 	budget, cancelled := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{}), s.another("cancelled")
-	must(s.agent, (*api).Reserve, s.reserveRequest(budget, 400))
+	s.holdCart(s.cartRequest(1, longHold, benefit(s.benefit, budget, 400)))
 	s.received[budget] = 400
-	must(s.agent, (*api).Reserve, cancelled.reserveRequest(budget, 250))
-	must(s.agent, (*api).Commit, cancelled.commitRequest("", 0))
+	cancelled.holdCart(cancelled.cartRequest(1, longHold, benefit(s.benefit, budget, 250)))
+	cancelled.payRevision(1)
 
 	s.repairUntilAgreed(
 		s.paidLine(400),
@@ -26,105 +26,24 @@ func mendFromOrderFile(s *solo) {
 	s.expectFunds(budget, 600, 0)
 }
 
-// mendParts has two orders that used less than they held. One has committed all of it. The payment of the other is
-// reported only after an order file has repaired both. A corrected file then undoes the first repair.
-func mendParts(s *solo) {
-	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{
-		Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM},
-	})
-	must(s.agent, (*api).Reserve, s.reserveRequest(budget, 500))
-	s.received[budget] = 200
-
-	excessive := s.another("excessive")
-	must(s.agent, (*api).Reserve, excessive.reserveRequest(budget, 250))
-	must(s.agent, (*api).Commit, excessive.commitRequest("", 0))
-	excessive.received[budget] = 150
-
-	s.repairUntilAgreed(s.paidLine(200), excessive.paidLine(150))
-	s.expectFunds(budget, 650, 0)
-
-	s.tellFact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "late", &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: new(int64(200))})
-	s.expectFunds(budget, 650, 0)
-
-	// The file was wrong about the excess.
-	excessive.received[budget] = 250
-	s.repairUntilAgreed(excessive.paidLine(250))
-	s.expectFunds(budget, 550, 0)
-}
-
-// mendExchange pays with a coupon and a gift card, and exchanges a coat. The order file omits the card, and has less of
-// the coupon, first without the coat's share and then with it.
-func mendExchange(s *solo) {
-	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{})
-	wallet := s.ownWallet(nil)
-	s.give(wallet, "value", &cofferv1.GrantRequest{AmountMinor: 500})
-
-	coupon := benefit(s.benefit, budget, 100)
-	coupon.Quote = coatAndHat(60, 40)
-	card := &cofferv1.CartBenefit{BenefitKey: "card", Wallet: wallet, AmountMinor: 200, Quote: coatAndHat(0, 200)}
-	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, coupon, card))
-	s.payRevision(1)
-	s.returnLine("coat", "coat")
-
-	must(s.agent, (*api).HoldOrder, s.cartRequest(2, longHold, benefit(s.benefit, budget, 90), card))
-	s.payRevision(2)
-	s.received[budget], s.received[wallet] = 80, 200
-
-	for _, stated := range []int64{80, 140} {
-		s.repairUntilAgreed(s.paidLine(stated))
-		s.expectFunds(budget, 920, 0)
-		s.expectFunds(wallet, 300, 0)
-	}
-}
-
-// mendFailedRefunds reports the benefit of two registered refunds by facts. Both fail, and the shop repeats the second.
-func mendFailedRefunds(s *solo) {
-	budget, payment := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{}), s.id+"-p"
-	must(s.agent, (*api).Reserve, s.reserveRequest(budget, 600))
-	must(s.agent, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: payment, OrderId: s.id, AmountMinor: 9000, Currency: currency, Channel: "bank"})
-	must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, Result: succeeded})
-
-	// A duplicate of a success could arrive after the failure, and contradict it.
-	refund := func(id string, amount int64) {
-		must(s.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: payment, RefundId: id, AmountMinor: partOrAll(amount)})
-		sendOnce(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, RefundId: id, Result: succeeded})
-	}
-
-	refunds := []string{"dropped", "repeated"}
-	for _, id := range refunds {
-		refund(id, 1500)
-		s.tellFact(cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, id, &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: new(int64(100))})
-	}
-	s.awaitFunds(budget, 600, 0)
-
-	for _, id := range refunds {
-		must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, RefundId: id, Result: failed})
-	}
-	refund("again", 1500)
-	s.received[budget] = 500
-
-	s.repairUntilAgreed(s.paidLine(600))
-	s.expectFunds(budget, 500, 0)
-}
-
 // replaceLateCommit holds and pays a cart again after its commit came too late. The case of that commit must close.
 func replaceLateCommit(s *solo) {
 	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{
 		Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_CASE},
 	})
-	must(s.agent, (*api).HoldOrder, s.cartRequest(1, time.Minute, benefit(s.benefit, budget, 100)))
+	s.holdCart(s.cartRequest(1, time.Minute, benefit(s.benefit, budget, 100)))
 	s.awaitFunds(budget, 1000, 0)
 	s.received[budget] = 100
 
 	// If the rejection is lost, the operator may repair its case before the retry, which then succeeds.
-	_, refused := sendOnce(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 1}, ledger.LateCommitCase)
+	_, refused := sendOnce(s.agent, (*api).CommitOrder, s.commitOf(1), ledger.LateCommitCase)
 	if refused == "" {
 		read(s.operator, (*api).GetCase, "LATE_COMMIT/"+s.id+"/"+s.benefit) // fails the seed if no case has opened
 		s.expectFunds(budget, 900, 0)
 		return
 	}
 
-	must(s.agent, (*api).HoldOrder, s.cartRequest(2, longHold, benefit(s.benefit, budget, 100)))
+	s.holdCart(s.cartRequest(2, longHold, benefit(s.benefit, budget, 100)))
 	s.payRevision(2)
 
 	s.repairUntilAgreed(s.paidLine(100))
@@ -156,8 +75,6 @@ func payLateInParts(s *solo) {
 		s.operator.repair(&cofferv1.Case{CaseId: "LATE_COMMIT/" + s.id + "/" + s.benefit, OrderId: s.topic})
 		return s.balances(budget).GetAvailableMinor() == 800
 	})
-
-	s.tellFact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "p0", &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: new(int64(150))})
 	s.expectFunds(budget, 800, 0)
 }
 
@@ -181,23 +98,23 @@ func (s *solo) repairUntilAgreed(lines ...*cofferv1.OrderLine) {
 	})
 }
 
-// reclaimByHand pays a cancelled order, and reclaims its benefit under an ID of its own. That is no second payment, so
-// the chargeback of the real one returns the benefit.
-func reclaimByHand(s *solo) {
+// payCancelledOrder pays a cancelled order, and has its case repaired. The repair is no second payment, so the chargeback
+// of the real one returns the benefit.
+func payCancelledOrder(s *solo) {
 	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{
 		Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_REJECT},
 	})
-	must(s.agent, (*api).HoldOrder, s.cartRequest(1, longHold, benefit(s.benefit, budget, 100)))
+	s.holdCart(s.cartRequest(1, longHold, benefit(s.benefit, budget, 100)))
 	sendOnce(s.agent, (*api).ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: s.id, Revision: 1})
 	s.payRevision(1)
 
-	// The operator may have repaired the payment's case first.
-	reclaim := &cofferv1.ReclaimRequest{OrderId: s.id, BenefitKey: s.benefit, OperationId: "by hand"}
-	s.until("the reclaim", func() bool {
-		_, refused := sendOnce(s.agent, (*api).Reclaim, reclaim, ledger.ApprovalRequired, ledger.IllegalState)
-		return refused != ledger.ApprovalRequired
+	mustFail(s.agent, (*api).Reclaim, &cofferv1.ReclaimRequest{OrderId: s.id, BenefitKey: s.benefit, OperationId: "by hand"}, ledger.IllegalState)
+	s.until("the repair", func() bool {
+		for _, c := range s.ownCases() {
+			s.operator.repair(c)
+		}
+		return s.balances(budget).GetAvailableMinor() == 900
 	})
-	s.awaitFunds(budget, 900, 0)
 
 	s.returnPayment("back", 1, true)
 	s.awaitFunds(budget, 1000, 0)
@@ -208,8 +125,8 @@ func reclaimByHand(s *solo) {
 func returnRegisteredPayments(s *solo) {
 	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{})
 	cart := s.cartRequest(1, longHold, benefit(s.benefit, budget, 100))
-	cart.TotalMinor = new(int64(1000))
-	must(s.agent, (*api).HoldOrder, cart)
+	cart.Lines = goods(1000)
+	s.holdCart(cart)
 
 	payments := []string{s.id + "-first", s.id + "-second"}
 	superseded := ""
@@ -231,8 +148,9 @@ func returnRegisteredPayments(s *solo) {
 	s.awaitCriticalCases(0)
 	s.expectFunds(budget, 900, 0)
 
+	approved(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "goods", Everything: true})
 	must(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{
-		OrderId: s.id, RefundId: "goods", PaymentId: payments[1-duplicate], Everything: true,
+		OrderId: s.id, RefundId: "money", PaymentId: payments[1-duplicate], PaymentAmountMinor: new(int64(900)),
 	})
 	s.awaitFunds(budget, 1000, 0)
 }

@@ -12,7 +12,7 @@ func compensateCommit(s *solo) {
 	empty := s.ownWallet(nil)
 
 	cart := s.cartRequest(1, longHold, benefit("coupon", budget, 100))
-	cart.TotalMinor = new(int64(900))
+	cart.Lines = goods(900)
 	must(s.agent, (*api).HoldOrder, cart)
 
 	outlastFaults := map[string]any{"attempts": 50, "longest": "5s"}

@@ -36,17 +36,12 @@ var solos = map[string]func(*solo){
 	"gift card refunds":      refundToGiftCard,
 	"refunds by line":        refundByLine,
 	"refunds after closing":  refundAfterClosing,
-	"refunds that fail":      failRefundAtChannel,
 	"returns that fail":      failReturnAtChannel,
 	"instalments":            payByInstalments,
-	"instalments by facts":   payByInstalmentFacts,
 	"order files":            mendFromOrderFile,
-	"parts from order files": mendParts,
-	"exchanges in files":     mendExchange,
-	"refunds made again":     mendFailedRefunds,
 	"replaced late commits":  replaceLateCommit,
 	"parts paid late":        payLateInParts,
-	"reclaims by hand":       reclaimByHand,
+	"cancelled and paid":     payCancelledOrder,
 	"registered duplicates":  returnRegisteredPayments,
 	"limits on money":        spendUpToLimit,
 	"spelled addresses":      spellAddress,
@@ -205,10 +200,10 @@ func (s *solo) awaitFunds(budget string, available, held int64) {
 	})
 }
 
-// tellFact submits a fact about the order or job.
-func (s *solo) tellFact(kind cofferv1.FactKind, reference string, lines ...*cofferv1.FactLine) {
+// tellFact submits a fact about the job.
+func (s *solo) tellFact(kind cofferv1.FactKind, reference string) {
 	must(s.agent, submitFact, &cofferv1.NewFact{
-		Source: "solo", EventId: fmt.Sprint(s.id, "-", kind, reference), Kind: kind, OrderId: s.id, ReferenceId: reference, Lines: lines,
+		Source: "solo", EventId: fmt.Sprint(s.id, "-", kind, reference), Kind: kind, OrderId: s.id, ReferenceId: reference,
 	})
 }
 
