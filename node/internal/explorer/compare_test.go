@@ -29,7 +29,7 @@ type message struct {
 
 // hasOwnID reports whether the product recognizes a repeat of m by an ID that the model does not have.
 func (m message) hasOwnID() bool {
-	return slices.Contains([]model.Kind{model.Fact, model.Refund, model.RefundOrder, model.RefundPayment, model.Chargeback}, m.Kind)
+	return slices.Contains([]model.Kind{model.Fact, model.Refund, model.Chargeback}, m.Kind)
 }
 
 // position is the model and the product after a sequence of messages.
@@ -129,8 +129,8 @@ func (p *product) catchUp() {
 // observation is the product's counterpart of model.View.
 type observation struct {
 	model.View
-	// otherCases counts the cases of kinds that the model never opens, and evidence describes all cases.
-	otherCases int8
+	// orderCases counts the cases that are not those of a registered payment, and evidence describes all cases.
+	orderCases int8
 	evidence   string
 }
 
@@ -159,24 +159,14 @@ func (p *product) observe() (o observation) {
 
 func (o *observation) counter(kind casefile.Kind) *int8 {
 	switch kind {
-	case casefile.FactException:
-		return &o.Cases.FactException
-	case casefile.PaidTwice:
-		return &o.Cases.PaidTwice
 	case casefile.PartPaidTwice:
 		return &o.Cases.PartPaidTwice
 	case casefile.PaidAfterAll:
 		return &o.Cases.PaidAfterAll
 	case casefile.StateDiffers:
 		return &o.Cases.StateDiffers
-	case casefile.RefundNotReversed:
-		return &o.Cases.RefundNotReversed
-	case casefile.CommittedNotPaid:
-		return &o.Cases.CommittedNotPaid
-	case casefile.RefundUnusable:
-		return &o.Cases.RefundUnusable
 	default:
-		return &o.otherCases
+		return &o.orderCases
 	}
 }
 
@@ -189,7 +179,8 @@ func (p *product) openCases() []casefile.Case {
 
 func compareView(at *position) *difference {
 	got, want := at.seen, at.state.View()
-	if got.View == want && got.otherCases == 0 {
+	isMissing, isNeedless := got.orderCases == 0 && at.state.NeedsCase(), got.orderCases > 0 && at.state.IsInOrder()
+	if got.View == want && !isMissing && !isNeedless {
 		return nil
 	}
 	what := "the use of a code or limit"
@@ -198,7 +189,9 @@ func compareView(at *position) *difference {
 		what = "the spent amount"
 	case got.Held != want.Held || got.Available != want.Available:
 		what = "the held or available amount"
-	case got.Cases != want.Cases || got.otherCases != 0:
+	case isMissing:
+		what = "the lack of a case"
+	case got.Cases != want.Cases || isNeedless:
 		what = "the list of cases"
 	}
 	return &difference{at, what, describeView(got.View) + got.evidence, describeView(want)}
@@ -217,12 +210,10 @@ func describeView(v model.View) string {
 type response struct {
 	err      error
 	replayed bool
-	noted    bool
 	order    *ledger.Order
 	payment  *payment.Payment
-	// refund is the command for a model.Refund, and repaired has the cases of a model.Repair.
-	refund   *ledger.Command
-	repaired []string
+	// repaired is the case of a model.Repair.
+	repaired string
 }
 
 var statuses = map[payment.State]model.Status{
@@ -235,7 +226,7 @@ func compareResponse(at *position, r response, want model.Response) *difference 
 		return compareRefusal(at, r.err, want.Refused)
 	}
 	m := at.last
-	got := model.Response{RefundNoted: r.noted}
+	var got model.Response
 	got.Replayed = r.replayed && (m.Kind == model.Hold || m.Kind == model.Commit || m.Kind == model.Start)
 	got.Warned = r.order != nil && r.order.Note != ""
 	if m.Kind == model.Hold && !r.replayed {
@@ -249,8 +240,8 @@ func compareResponse(at *position, r response, want model.Response) *difference 
 	if got != want {
 		return &difference{at, "the response", fmt.Sprintf("%+v %+v", got, r.order), fmt.Sprintf("%+v", want)}
 	}
-	if status, amount := at.state.Payment(m.Payment); r.payment != nil && (statuses[r.payment.Status()] != status || r.payment.Amount != int64(amount)) {
-		return &difference{at, "the payment", fmt.Sprint(r.payment.Status(), " of ", r.payment.Amount), fmt.Sprint("status ", status, " of ", amount)}
+	if status := at.state.Payment(m.Payment); r.payment != nil && statuses[r.payment.Status()] != status {
+		return &difference{at, "the payment", r.payment.Status().String(), fmt.Sprint("status ", status)}
 	}
 	return nil
 }

@@ -4,11 +4,8 @@ package explorer
 
 import "github.com/coffer-ledger/coffer/node/internal/explorer/model"
 
-// The benefit keys, and the order lines of quotes.
-const (
-	couponKey, cardKey, extraKey = 0, 1, 2
-	lineX, lineY, lineZ          = 1, 2, 4
-)
+// The benefit keys.
+const couponKey, cardKey, extraKey = 0, 1, 2
 
 // entry is a benefit under its key.
 type entry struct {
@@ -22,21 +19,6 @@ func strict(n int8) entry  { return entry{couponKey, model.Item{Source: model.St
 func card(n int8) entry    { return entry{cardKey, model.Item{Source: model.Card, Amount: n}} }
 
 var shipping = entry{extraKey, model.Item{Source: model.Shipping, Amount: 1}}
-
-func quoted(lines uint8) entry {
-	e := lenient(int8(len(lineIDs(lines))))
-	e.Lines = lines
-	return e
-}
-
-func lineIDs(lines uint8) (ids []string) {
-	for i, id := range []string{"x", "y", "z"} {
-		if lines&(1<<i) != 0 {
-			ids = append(ids, id)
-		}
-	}
-	return ids
-}
 
 func extra(e entry) entry { e.key = extraKey; return e }
 func upTo(e entry) entry  { e.UpTo = true; return e }
@@ -76,39 +58,17 @@ func word(payment, revision int8, r model.Result) model.Event {
 
 func succeeded(payment, revision int8) model.Event { return word(payment, revision, model.Succeeded) }
 
-func start(payment, revision, amount int8) model.Event {
-	return model.Event{Kind: model.Start, Payment: payment, Revision: revision, Amount: amount}
+func start(payment, revision int8) model.Event {
+	return model.Event{Kind: model.Start, Payment: payment, Revision: revision}
 }
 
 func report(payment int8, r model.Result) model.Event {
 	return model.Event{Kind: model.Report, Payment: payment, Result: r}
 }
 
-func refund(key int8, line uint8) model.Event {
-	return model.Event{Kind: model.Refund, Key: key, Line: line}
-}
+func refund(key int8) model.Event { return model.Event{Kind: model.Refund, Key: key} }
 
-func refundLine(line uint8) model.Event {
-	return model.Event{Kind: model.RefundOrder, Extent: model.ByLine, Line: line}
-}
-
-func refundAmount(payment, key int8) model.Event {
-	return model.Event{Kind: model.RefundOrder, Extent: model.ByAmount, Payment: payment, Key: key}
-}
-
-func refundAll(payment int8) model.Event {
-	return model.Event{Kind: model.RefundOrder, Extent: model.Everything, Payment: payment}
-}
-
-// reverse is a chargeback by RefundOrder.
-func reverse(payment int8) model.Event {
-	return model.Event{Kind: model.RefundOrder, Extent: model.Reversal, Payment: payment}
-}
-
-func undo(refund int8) model.Event { return model.Event{Kind: model.Undo, Refund: refund} }
-
-func refundPayment(p int8) model.Event { return model.Event{Kind: model.RefundPayment, Payment: p} }
-func chargeback(p int8) model.Event    { return model.Event{Kind: model.Chargeback, Payment: p} }
+func chargeback(p int8) model.Event { return model.Event{Kind: model.Chargeback, Payment: p} }
 
 func take(s model.Source, amount int8) model.Event {
 	return model.Event{Kind: model.Take, Source: s, Amount: amount}

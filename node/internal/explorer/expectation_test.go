@@ -88,13 +88,12 @@ func (e *expectation) addFields(at *position) {
 	}
 
 	if got.payment != nil {
-		status, amount := at.state.Payment(m.Payment)
+		status := at.state.Payment(m.Payment)
 		state := got.payment.Status()
 		if statuses[state] != status {
 			state = usualStates[status]
 		}
 		field("payment.", "state", strings.ToLower(state.String()))
-		field("payment.", "amount_minor", amount)
 	}
 
 	if paths != nil {
@@ -103,7 +102,7 @@ func (e *expectation) addFields(at *position) {
 	}
 }
 
-// addView expects the model's balances, uses and open cases.
+// addView expects the model's balances and uses.
 func (e *expectation) addView(v model.View) {
 	var balances []string
 	for b, name := range budgetNames {
@@ -122,9 +121,16 @@ func (e *expectation) addView(v model.View) {
 	for customer, uses := range v.LimitUses {
 		e.add(fmt.Sprintf("limit get once --attribute customer=c-%d | usage.left", customer), fmt.Sprint("left=", max(0, 1-uses)))
 	}
+}
+
+// addCases expects the model's open cases, unless the order may have one, whose kind the model does not know.
+func (e *expectation) addCases(at *position) {
+	if !at.state.IsInOrder() {
+		return
+	}
 
 	var open []string
-	counts := observation{View: v}
+	counts := observation{View: at.state.View()}
 	for kind := range casefile.Kind(math.MaxUint8) {
 		for range *counts.counter(kind) {
 			open = append(open, "case open: "+kind.String())
@@ -156,10 +162,9 @@ func TestPrintsScripts(t *testing.T) {
 
 	var stories []string
 	for _, events := range [][]model.Event{
-		{hold(quoted(lineX|lineY), upTo(card(2)), shipping), commit(p1, 1), refund(cardKey, 0)},
-		{hold(quoted(lineX | lineY)), commit(p1, 1), refundLine(lineX), undo(0)},
-		{hold(single(1)), start(p1, 0, 1), report(p1, model.Succeeded), paid(p2, 1), refundPayment(p1)},
-		{hold(strict(1)), start(p1, 0, 1), report(p1, model.Succeeded), chargeback(p1)},
+		{hold(lenient(2), upTo(card(2)), shipping), commit(p1, 1), refund(cardKey)},
+		{hold(single(1)), start(p1, 0), report(p1, model.Succeeded), paid(p2, 1)},
+		{hold(strict(1)), start(p1, 0), report(p1, model.Succeeded), chargeback(p1)},
 		{hold(lenient(2)), expire, take(model.Lenient, 1), succeeded(p1, 1), giveBack(model.Lenient), repair},
 		{hold(strict(1)), release, paid(p1, 1)},
 		{hold(card(1)), expireGrant, outlive, revoke(model.Single), check(model.Single)},

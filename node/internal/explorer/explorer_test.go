@@ -2,14 +2,14 @@
 
 // Package explorer checks the rules of orders by enumeration. It visits the states of the reference model (package
 // model) breadth first, replays every transition on the product's services, in process and in fake time, and compares
-// the response, the balances, the uses and the open cases. In each state with a case, it also applies the suggested
-// repairs.
+// the response, the balances, the uses and the open cases. Where a paid order lacks a benefit, it also applies
+// the suggested repair.
 //
 // The product is visited once per state of the model, so the search cannot see state that only the product has. Seeded
 // walks look for that.
 //
-// To cover a new rule, add it to the model, and its events to a scenario. Orders with a total have a world of their
-// own, in package totals.
+// To cover a new rule, add it to the model, and its events to a scenario. Amounts of money, returns and reversals have a world of
+// their own, in package totals.
 package explorer
 
 import (
@@ -171,13 +171,13 @@ func TestWalks(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it restores the store's rows for each walk")
 	worlds := []model.State{{}, {Perishable: true}, {}, {Split: true}, {}}
 
-	run := func(name string, world model.State, alphabet []model.Event, firstSeed int) {
-		t.Run(name, func(t *testing.T) {
+	for i, world := range worlds {
+		t.Run(strconv.Itoa(i), func(t *testing.T) {
 			t.Parallel()
 			p := newProduct(t, world)
 			var found []*difference
-			for seed := firstSeed; seed < setting(t, walksEnv, defaultWalks) && len(found) < maxShown; seed += len(worlds) {
-				d := p.walk(randomWalk(world, alphabet, uint64(seed)))
+			for seed := i; seed < setting(t, walksEnv, defaultWalks) && len(found) < maxShown; seed += len(worlds) {
+				d := p.walk(randomWalk(world, allEvents, uint64(seed)))
 				if d == nil {
 					continue
 				}
@@ -188,11 +188,6 @@ func TestWalks(t *testing.T) {
 			}
 		})
 	}
-
-	for i, world := range worlds {
-		run(strconv.Itoa(i), world, allEvents, i)
-	}
-	run("refunds", model.State{Extra: 1}, refundEvents, 0)
 }
 
 // randomWalk returns a walk through the model. One message in eight repeats an earlier one, with the same ID.
@@ -215,9 +210,8 @@ func randomWalk(s model.State, alphabet []model.Event, seed uint64) (walk []mess
 			walk = append(walk, m)
 			continue
 		}
-		if next, r := s.Step(m.Event); !next.Disputed() {
-			walk, s, accepted[m] = append(walk, m), next, r.Refused == 0
-		}
+		next, r := s.Step(m.Event)
+		walk, s, accepted[m] = append(walk, m), next, r.Refused == 0
 	}
 	return walk
 }

@@ -125,9 +125,6 @@ func (p *product) createWorld(world model.State) {
 	for b := range model.Budgets {
 		create := storetest.Create(budgetNames[b], 1, ledger.Policy{LateCommit: ledger.LateReclaim, MaxLifetime: lifetime})
 		fund := storetest.OnBudget(ledger.OpFund, budgetNames[b], budgetNames[b], model.Funds)
-		if b == model.Reclaiming {
-			fund.Amount += int64(world.Extra)
-		}
 		if b == model.Rejecting {
 			create.Policy.LateCommit = ledger.LateReject
 		}

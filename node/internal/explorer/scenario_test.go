@@ -18,22 +18,22 @@ type scenario struct {
 	depth    int
 }
 
-const nobody, p1, p2 = model.Nobody, model.P1, model.P2
+const p1, p2 = model.P1, model.P2
 
 var scenarios = []scenario{
 	{
 		name: "revisions", depth: 4,
 		alphabet: []model.Event{
 			hold(lenient(1)), hold(lenient(2), card(1)), hold(strict(1)), hold(), again(1), again(2),
-			commit(nobody, 0), commit(p1, 0), commit(p1, 1), release, expire,
+			commit(p2, 0), commit(p1, 0), commit(p1, 1), release, expire,
 		},
 	},
 	{
 		name: "pins", depth: 3,
-		start: []model.Event{hold(single(1), card(2)), start(p1, 0, 1)},
+		start: []model.Event{hold(single(1), card(2)), start(p1, 0)},
 		alphabet: []model.Event{
 			hold(), hold(single(2), card(2)), hold(single(1), card(1)), hold(lenient(1)), hold(extra(single(1))),
-			hold(extra(lenient(2))), again(2), commit(p1, 0), commit(nobody, 2), release, expire, outlive, take(model.Card, 1),
+			hold(extra(lenient(2))), again(2), commit(p1, 0), commit(p2, 2), release, expire, outlive, take(model.Card, 1),
 			report(p1, model.Succeeded), report(p1, model.Failed), report(p1, model.Declined), report(p1, model.Accepted),
 			report(p1, model.Unknown),
 		},
@@ -42,8 +42,8 @@ var scenarios = []scenario{
 		name: "routes", depth: 3,
 		start: []model.Event{hold(strict(1))},
 		alphabet: []model.Event{
-			hold(strict(1), card(1)), hold(card(1)), commit(nobody, 0), commit(p1, 0), commit(p1, 2), commit(p2, 0),
-			paid(nobody, 1), paid(p1, 0), paid(p1, 1), paid(p2, 2), succeeded(nobody, 0), succeeded(p1, 0), succeeded(p1, 2),
+			hold(strict(1), card(1)), hold(card(1)), commit(p1, 0), commit(p1, 2), commit(p2, 0),
+			paid(p1, 0), paid(p1, 1), paid(p2, 2), succeeded(p1, 0), succeeded(p1, 2),
 			succeeded(p2, 0), word(p1, 0, model.Failed), word(p1, 0, model.Declined),
 		},
 	},
@@ -51,67 +51,59 @@ var scenarios = []scenario{
 		name: "early words", depth: 3,
 		alphabet: []model.Event{
 			hold(lenient(1)), hold(lenient(2), extra(lenient(1))), skipping(hold(card(1))), succeeded(p1, 0), succeeded(p1, 2),
-			paid(p2, 1), start(p2, 0, 1), word(p1, 0, model.Failed), word(p1, 2, model.Failed), release, outlive,
+			paid(p2, 1), start(p2, 0), word(p1, 0, model.Failed), word(p1, 2, model.Failed), release, outlive,
 		},
 	},
 	{
 		name: "ended holds", depth: 4,
 		start: []model.Event{hold(strict(1), card(2), extra(single(1)))},
 		alphabet: []model.Event{
-			expire, release, word(p1, 0, model.Failed), hold(card(2), extra(single(1))), commit(nobody, 0), succeeded(p1, 0),
+			expire, release, word(p1, 0, model.Failed), hold(card(2), extra(single(1))), commit(p2, 0), succeeded(p1, 0),
 			take(model.Card, 1), giveBack(model.Card), take(model.Strict, 1), repair,
 		},
 	},
 	{
 		name: "waiting payments", depth: 4,
-		start: []model.Event{hold(strict(1)), notSent(start(p1, 0, 1))},
+		start: []model.Event{hold(strict(1)), notSent(start(p1, 0))},
 		alphabet: []model.Event{
-			hold(card(2)), start(p1, 1, 1), start(p1, 2, 2), notSent(start(p1, 2, 2)), expire,
+			hold(card(2)), start(p1, 1), start(p1, 2), notSent(start(p1, 2)), expire,
 			report(p1, model.Succeeded), report(p1, model.Declined), report(p1, model.Accepted), report(p1, model.Failed),
 		},
 	},
 	{
 		name: "two payments", depth: 4,
-		start: []model.Event{hold(strict(1)), start(p1, 0, 1)},
+		start: []model.Event{hold(strict(1)), start(p1, 0)},
 		alphabet: []model.Event{
-			hold(strict(2)), hold(card(1)), start(p2, 0, 1), report(p1, model.Succeeded), report(p1, model.Failed),
-			report(p2, model.Succeeded), report(p2, model.Failed), chargeback(p1), refundPayment(p2),
+			hold(strict(2)), hold(card(1)), start(p2, 0), report(p1, model.Succeeded), report(p1, model.Failed),
+			report(p2, model.Succeeded), report(p2, model.Failed), chargeback(p1), chargeback(p2),
 		},
 	},
 	{
 		name: "split", depth: 4, world: model.State{Split: true},
-		start: []model.Event{hold(strict(1), card(1)), start(p1, 0, 1)},
+		start: []model.Event{hold(strict(1), card(1)), start(p1, 0)},
 		alphabet: []model.Event{
-			hold(), start(p2, 0, 1), start(p2, 2, 1), report(p1, model.Succeeded), report(p2, model.Succeeded), report(p2, model.Failed),
+			hold(), start(p2, 0), start(p2, 2), report(p1, model.Succeeded), report(p2, model.Succeeded), report(p2, model.Failed),
 			chargeback(p1), expire,
 		},
 	},
 	{
 		name: "late split", depth: 3, world: model.State{Split: true},
-		start:    []model.Event{hold(strict(1)), expire, start(p1, 0, 1), start(p2, 0, 1), report(p2, model.Succeeded)},
+		start:    []model.Event{hold(strict(1)), expire, start(p1, 0), start(p2, 0), report(p2, model.Succeeded)},
 		alphabet: []model.Event{report(p1, model.Succeeded), chargeback(p1), chargeback(p2), repair},
 	},
 	{
 		name: "split for a rejected cart", depth: 2, world: model.State{Split: true},
 		start: []model.Event{
-			take(model.Card, 1), start(p1, 0, 1), report(p1, model.Succeeded), start(p2, 1, 1), hold(card(2)), report(p2, model.Succeeded),
+			take(model.Card, 1), start(p1, 0), report(p1, model.Succeeded), start(p2, 1), hold(card(2)), report(p2, model.Succeeded),
 		},
 		alphabet: []model.Event{chargeback(p1), chargeback(p2)},
 	},
 	{
 		name: "refunds", depth: 3,
-		start: []model.Event{hold(lenient(1), card(2), shipping), start(p1, 0, 1), report(p1, model.Succeeded)},
+		start: []model.Event{hold(lenient(1), card(2), shipping), start(p1, 0), report(p1, model.Succeeded)},
 		alphabet: []model.Event{
-			refund(cardKey, 0), hold(card(1)), hold(card(2)), net(hold(card(2))), hold(lenient(2)), hold(single(1)),
-			commit(p2, 0), succeeded(p1, 0), release, refundPayment(p1), chargeback(p1), take(model.Shipping, 1),
-		},
-	},
-	{
-		name: "quotes", depth: 4,
-		start: []model.Event{hold(quoted(lineX | lineY)), commit(p1, 0)},
-		alphabet: []model.Event{
-			net(hold(quoted(lineX | lineZ))), net(hold(quoted(lineZ))), commit(nobody, 0), release,
-			refund(couponKey, lineX), refund(couponKey, lineY), refund(couponKey, lineZ),
+			refund(cardKey), hold(card(1)), hold(card(2)), net(hold(card(2))), hold(lenient(2)), hold(single(1)),
+			commit(p2, 0), succeeded(p1, 0), release, chargeback(p1), take(model.Shipping, 1),
 		},
 	},
 	{
@@ -119,7 +111,7 @@ var scenarios = []scenario{
 		alphabet: []model.Event{
 			hold(upTo(card(1))), hold(upTo(card(2))), hold(card(2)), total(3, hold(upTo(lenient(2)), upTo(card(2)))),
 			total(1, hold(upTo(lenient(2)), upTo(card(2)))), take(model.Card, 1), take(model.Lenient, 2), revoke(model.Card),
-			commit(nobody, 0), release,
+			commit(p2, 0), release,
 		},
 	},
 	{
@@ -127,7 +119,7 @@ var scenarios = []scenario{
 		start: []model.Event{hold(strict(1), card(1))},
 		alphabet: []model.Event{
 			address(1, hold(strict(1), card(1))), customer(1, hold(strict(1), card(1))), hold(card(1), shipping), hold(card(2)),
-			expireGrant, expire, take(model.Shipping, 1), start(p1, 0, 1), commit(p1, 0), paid(p1, 1),
+			expireGrant, expire, take(model.Shipping, 1), start(p1, 0), commit(p1, 0), paid(p1, 1),
 		},
 	},
 	{
@@ -135,7 +127,7 @@ var scenarios = []scenario{
 		start: []model.Event{hold(single(1), card(1))},
 		alphabet: []model.Event{
 			hold(single(2), card(1)), hold(card(2)), hold(single(1), extra(single(1))), hold(card(1), extra(card(1))),
-			hold(extra(single(1))), revoke(model.Card), revoke(model.Single), commit(nobody, 0), expire, take(model.Card, 1),
+			hold(extra(single(1))), revoke(model.Card), revoke(model.Single), commit(p2, 0), expire, take(model.Card, 1),
 			take(model.Single, 1), check(model.Single), check(model.Card), check(model.Shipping),
 		},
 	},
@@ -143,50 +135,25 @@ var scenarios = []scenario{
 		name: "one cart", depth: 4,
 		start: []model.Event{hold(card(2)), hold(card(2))},
 		alphabet: []model.Event{
-			paid(p1, 1), paid(p2, 2), succeeded(p2, 1), commit(p2, 2), refundAll(p1), refundAll(p2), undo(0),
+			paid(p1, 1), paid(p2, 2), succeeded(p2, 1), commit(p2, 2),
 		},
 	},
 	{
 		name: "smaller carts", depth: 3,
 		start:    []model.Event{hold(lenient(1)), hold(lenient(2), card(1)), hold(card(1)), paid(p1, 2)},
-		alphabet: []model.Event{paid(p2, 1), paid(p2, 3), refundAll(p1), refundAll(p2), reverse(p1), undo(0)},
+		alphabet: []model.Event{paid(p2, 1), paid(p2, 3), commit(p2, 3)},
 	},
 	{
-		name: "reversals", depth: 4,
-		start: []model.Event{hold(lenient(1), card(1)), paid(p1, 1), hold(lenient(2), card(2))},
-		alphabet: []model.Event{
-			paid(p2, 2), commit(p1, 2), reverse(p1), reverse(p2), refundAll(p2), refundAmount(p2, couponKey), undo(0),
-		},
-	},
-	{
-		name: "registered reversals", depth: 3,
+		name: "chargebacks", depth: 3,
 		start: []model.Event{
-			hold(lenient(1)), start(p1, 0, 1), report(p1, model.Succeeded), hold(lenient(2)), start(p2, 0, 1),
+			hold(lenient(1)), start(p1, 0), report(p1, model.Succeeded), hold(lenient(2)), start(p2, 0),
 		},
 		alphabet: []model.Event{report(p2, model.Succeeded), chargeback(p1), chargeback(p2), repair},
 	},
 	{
-		name: "lines", depth: 4, world: model.State{Extra: 1},
-		start: []model.Event{hold(quoted(lineX | lineY)), paid(p1, 1), refundLine(lineX)},
-		alphabet: []model.Event{
-			net(hold(lenient(2))), net(hold(quoted(lineY | lineZ))), hold(lenient(2), card(1)), commit(nobody, 0), undo(0),
-			refundLine(lineX), refundLine(lineY),
-		},
-	},
-	{
-		name: "reversed lines", depth: 3, world: model.State{Extra: 1},
-		start:    []model.Event{hold(quoted(lineY), card(1)), paid(p1, 1), hold(quoted(lineX | lineY | lineZ)), paid(p2, 2)},
-		alphabet: []model.Event{reverse(p2), refundLine(lineY), refundAmount(nobody, cardKey), revoke(model.Card), undo(0)},
-	},
-	{
 		name: "renewed benefits", depth: 3,
-		start:    []model.Event{hold(card(1)), paid(p1, 1), refundAmount(nobody, cardKey), net(hold(card(1)))},
-		alphabet: []model.Event{paid(p2, 2), undo(0), refundAmount(nobody, cardKey), hold(card(2))},
-	},
-	{
-		name: "shared lines", depth: 3,
-		start:    []model.Event{take(model.Lenient, 1), sharedLines, commit(p1, 0)},
-		alphabet: []model.Event{refundLine(lineX), refundLine(lineY), undo(0), undo(1), take(model.Card, 2), giveBack(model.Card)},
+		start:    []model.Event{hold(card(1)), paid(p1, 1), refund(cardKey), net(hold(card(1)))},
+		alphabet: []model.Event{paid(p2, 2), refund(cardKey), hold(card(2))},
 	},
 	{
 		name: "many revisions", depth: 2,
@@ -195,55 +162,27 @@ var scenarios = []scenario{
 	},
 }
 
-// sharedLines is a cart in which a budget and a gift card pay for two lines together.
-var sharedLines = func() model.Event {
-	gift := card(2)
-	gift.Lines = lineX | lineY
-	return net(total(2, hold(upTo(quoted(lineX|lineY)), upTo(gift))))
-}()
-
 // regressions are sequences beyond the scenarios' bounds that have each shown a fault.
 var regressions = [][]model.Event{
 	{hold(lenient(1)), word(p1, 0, model.Failed), paid(p1, 0)},
-	{hold(lenient(1)), commit(nobody, 0), hold(lenient(2)), release, start(p1, 0, 1), report(p1, model.Succeeded)},
 	{hold(strict(1)), take(model.Card, 2), total(1, hold(upTo(lenient(2)), upTo(card(2))))},
-	{hold(card(1)), word(p1, 0, model.Failed), hold(card(2)), start(p1, 2, 1), hold()},
+	{hold(card(1)), word(p1, 0, model.Failed), hold(card(2)), start(p1, 2), hold()},
 	{hold(), word(p1, 0, model.Declined), hold(card(1)), commit(p2, 0), commit(p1, 2), hold(card(2)), commit(p1, 2)},
-	{hold(card(1)), start(p1, 0, 1), commit(p1, 0), hold(strict(1)), commit(nobody, 0), report(p1, model.Failed)},
-	{hold(strict(1)), start(p1, 0, 1), start(p2, 0, 1), commit(p2, 0), report(p2, model.Failed), report(p1, model.Failed)},
-	{hold(card(1)), commit(nobody, 0), hold(card(2)), release, hold(upTo(card(1)))},
+	{hold(strict(1)), start(p1, 0), start(p2, 0), commit(p2, 0), report(p2, model.Failed), report(p1, model.Failed)},
+	{hold(card(1)), commit(p2, 0), hold(card(2)), release, hold(upTo(card(1)))},
 	{
-		hold(strict(1)), start(p1, 0, 1), start(p2, 0, 1), report(p2, model.Succeeded), refundPayment(p2), hold(strict(2)),
+		hold(strict(1)), start(p1, 0), start(p2, 0), report(p2, model.Succeeded), chargeback(p2), hold(strict(2)),
 		report(p1, model.Succeeded),
 	},
-	{hold(lenient(1)), commit(p1, 0), hold(lenient(2)), commit(p2, 0), paid(nobody, 1)},
-	{hold(lenient(1)), start(p1, 0, 1), report(p1, model.Succeeded), succeeded(p2, 0), chargeback(p1)},
+	{hold(lenient(1)), start(p1, 0), report(p1, model.Succeeded), succeeded(p2, 0), chargeback(p1)},
 	{
-		hold(strict(1)), start(p1, 0, 1), hold(card(1)), start(p2, 0, 1), report(p1, model.Succeeded),
-		report(p2, model.Succeeded), refundPayment(p1),
-	},
-	{skipping(hold(card(2))), commit(nobody, 0), paid(p1, 1), refundAll(p1), undo(0), refundAll(p1), undo(1)},
-	{hold(lenient(2)), commit(p2, 0), hold(quoted(lineY | lineZ)), refundAll(p2), hold(card(2)), paid(p1, 2)},
-	{hold(card(2)), paid(p1, 1), paid(p2, 1), refundAll(p1), refundAll(p2), undo(0)},
-	{hold(card(2)), paid(p1, 1), paid(p2, 1), refundAll(p1), undo(0), succeeded(p2, 1)},
-	{
-		hold(strict(1)), start(p1, 0, 1), release, report(p1, model.Succeeded), paid(p2, 1), refundPayment(p1),
-	},
-	{hold(lenient(2)), paid(p1, 1), paid(p2, 1), refundAll(p1), reverse(p2), undo(0), undo(1)},
-	{hold(lenient(2)), hold(card(1)), take(model.Single, 1), paid(p1, 1), hold(lenient(1)), repair},
-	{hold(lenient(2)), paid(p2, 1), net(hold(quoted(lineY | lineZ))), reverse(p2), hold(card(2)), undo(0), paid(p1, 2)},
-	{
-		hold(lenient(2)), paid(p2, 1), net(hold(quoted(lineY | lineZ))), reverse(p2), hold(card(2)), commit(nobody, 0), undo(0),
-		paid(p1, 2),
+		hold(strict(1)), start(p1, 0), hold(card(1)), start(p2, 0), report(p1, model.Succeeded),
+		report(p2, model.Succeeded), chargeback(p1),
 	},
 	{
-		hold(lenient(1)), commit(p2, 0), hold(lenient(2), card(1)), reverse(p2), net(hold(lenient(1))), paid(p1, 2),
-		hold(lenient(2), card(1)),
+		hold(strict(1)), start(p1, 0), release, report(p1, model.Succeeded), paid(p2, 1), chargeback(p1),
 	},
-	{
-		hold(card(1), shipping), start(p2, 0, 1), report(p2, model.Succeeded), notSent(start(p1, 2, 2)), chargeback(p2),
-		take(model.Shipping, 1), report(p1, model.Succeeded), giveBack(model.Shipping), chargeback(p1),
-	},
+	{hold(lenient(2)), hold(card(1)), take(model.Single, 1), paid(p1, 1), hold(lenient(1))},
 	slices.Concat(
 		[]model.Event{hold(strict(1)), succeeded(p1, 0), word(p1, 0, model.Failed), hold(card(1)), commit(p2, 0)},
 		addressChanges(9),
@@ -261,10 +200,8 @@ func addressChanges(n int8) (events []model.Event) {
 func resolve(s *model.State, e model.Event) (model.Event, bool) {
 	sent := true
 	switch {
-	case e.Kind == model.RefundPayment:
-		e.Cart = s.Refundable()
-	case e.Kind == model.RefundOrder:
-		e.Refund = s.NextRefund()
+	case e.Revision == 0 && s.NeedsRevision(e):
+		e.Revision = s.Current
 	case e.Kind != model.Hold:
 	case e.Revision > 0:
 		e.Cart, sent = s.Sent(e.Revision)
@@ -285,11 +222,3 @@ var allEvents = func() (all []model.Event) {
 	}
 	return all
 }()
-
-// refundEvents is an alphabet whose walks stay where the model follows RefundOrder.
-var refundEvents = []model.Event{
-	hold(quoted(lineX | lineY)), net(hold(quoted(lineY | lineZ))), net(hold(lenient(2))), hold(lenient(3), card(1)), hold(card(2)),
-	paid(p1, 1), paid(p2, 1), commit(p1, 1), commit(p2, 0), commit(nobody, 0), release,
-	refundLine(lineX), refundLine(lineY), refundLine(lineZ), refundAmount(p1, couponKey), refundAmount(nobody, cardKey),
-	refundAll(p1), refundAll(p2), reverse(p1), reverse(p2), undo(0), undo(1), undo(2),
-}

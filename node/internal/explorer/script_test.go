@@ -10,13 +10,13 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/explorer/model"
 )
 
-// setup creates the model's world. The verbs take the first budget's funds and the grant's expiry.
+// setup creates the model's world. The verb takes the grant's expiry.
 const setup = `limit create once --by customer --uses 1
 campaign create RECLAIM --currency BRL --max-lifetime 90d --late-commit reclaim
 campaign create REJECT --currency BRL --max-lifetime 90d --late-commit reject --limit once
 campaign create SHIPPING --currency BRL --max-lifetime 90d --late-commit reclaim --limit once
 wallet create wallet --currency BRL --max-lifetime 90d
-campaign fund RECLAIM --minor %d --key a
+campaign fund RECLAIM --minor 2 --key a
 campaign fund REJECT --minor 2 --key b
 wallet grant wallet --minor 2 --key c%s
 code create RECLAIM SINGLE-USE-0001 --unique
@@ -29,13 +29,14 @@ func script(at *position) string {
 	e := expectation{commands: commands(at)}
 	e.addResponse(at)
 	e.addView(at.state.View())
+	e.addCases(at)
 	return "replay format=newest\n" + e.commands + "\n----\n" + e.result
 }
 
 // commands returns the lines that lead to a position.
 func commands(at *position) string {
 	if at.previous == nil {
-		return fmt.Sprintf(setup, model.Funds+at.state.Extra, flag(at.state.Perishable, "expires-in", grantLife))
+		return fmt.Sprintf(setup, flag(at.state.Perishable, "expires-in", grantLife))
 	}
 	return commands(at.previous) + "\n" + commandLines(at)
 }
@@ -54,9 +55,9 @@ func commandLines(to *position) string {
 	id, revision := paymentIDs[m.Payment], flag(m.Revision != 0, "revision", m.Revision)
 	switch m.Kind {
 	case model.Hold:
-		return quoteFiles(m.Cart) + "order hold o-1" + revision + cartFlags(orderCommand(m))
+		return "order hold o-1" + revision + cartFlags(orderCommand(at, m))
 	case model.Commit, model.CommitPaid:
-		return "order commit o-1" + flag(id != "", "payment", id) + revision + flag(m.Kind == model.CommitPaid, "paid")
+		return "order commit o-1 --payment " + id + " --payment-amount " + decimal(model.Price) + revision + flag(m.Kind == model.CommitPaid, "paid")
 	case model.Release:
 		return "order release o-1"
 	case model.Start:
@@ -67,64 +68,38 @@ func commandLines(to *position) string {
 		return fmt.Sprintf("payment report %s --result %s", id, results[m.Result])
 	case model.Fact:
 		kind := strings.ToLower(strings.ReplaceAll(factKinds[m.Result].String(), "_", "-"))
-		return fmt.Sprintf("fact submit shop %s %s o-1", m.name("evt"), kind) + flag(id != "", "reference", id) + revision
+		return fmt.Sprintf("fact submit shop %s %s o-1", m.name("evt"), kind) + " --reference " + id + revision +
+			flag(m.Result == model.Succeeded, "currency BRL --amount", decimal(model.Price))
 	case model.Refund:
-		refund := to.got.refund
-		return fmt.Sprintf("order refund o-1 %s --refund %s", keyNames[m.Key], m.name("r")) +
-			flag(refund.Attempt > 1, "attempt", refund.Attempt) + flag(refund.Amount > 0, "minor", refund.Amount) +
-			flag(refund.ZeroCost, "all") + flag(m.Line != 0, "item", strings.Join(lineIDs(m.Line), ""))
-	case model.RefundOrder, model.Undo:
-		return "order refund o-1 --refund " + orderRefundCommand(m).ID + flag(id != "", "payment", id) +
-			flag(m.Extent == model.ByLine, "item", strings.Join(lineIDs(m.Line), ""), "=1") +
-			flag(m.Extent == model.ByAmount, "benefit", keyNames[m.Key], "=0.01") +
-			flag(m.Extent >= model.Everything, "all") + flag(m.Extent == model.Reversal, "keep-wallets") +
-			flag(m.Kind == model.Undo, "undo")
+		return fmt.Sprintf("order refund o-1 --refund %s --benefit %s=0.01", m.name("r"), keyNames[m.Key])
 	case model.Chargeback:
 		return fmt.Sprintf("payment refund %s --refund %s --chargeback", id, m.name("r"))
-	case model.RefundPayment:
-		line := fmt.Sprintf("payment refund %s --refund %s", id, m.name("r"))
-		for _, l := range refundLines(m) {
-			line += fmt.Sprintf(" --benefit %s=%d", l.Benefit, l.Amount)
-		}
-		if to.refused {
-			return line
-		}
-		return fmt.Sprintf("%s\npayment report %s --refund %s --result succeeded", line, id, m.name("r"))
 	case model.Revoke:
 		return "code revoke " + codes[m.Source] + " --reason stolen"
 	case model.Take:
 		b := cartBenefit(couponKey, model.Item{Source: m.Source, Amount: m.Amount})
-		line := fmt.Sprintf("order hold %s --revision 1 --attribute customer=c-0 --benefit %s", m.name("rival"), benefitText(b))
+		line := fmt.Sprintf("order hold %s --revision 1 --currency BRL --total %s --attribute customer=c-0 --benefit %s",
+			m.name("rival"), decimal(b.Amount), benefitText(b))
 		if to.refused {
 			return line
 		}
-		return line + "\norder commit " + m.name("rival")
+		return line + "\norder commit " + m.name("rival") + " --revision 1 --payment-amount 0"
 	case model.Return:
-		return fmt.Sprintf("order refund %s coupon --refund r --all", at.taking(m).name("rival"))
+		return fmt.Sprintf("order refund %s --refund r --all", at.taking(m).name("rival"))
 	case model.Check:
 		return fmt.Sprintf("code check %s --order o-1 --customer c-%d", codes[m.Source], m.Cart.Customer)
 	case model.Repair:
-		lines := "# The suggested repairs."
-		for _, id := range to.got.repaired {
-			lines += "\ncase repair '" + id + "'"
-		}
-		return lines
+		return "case repair '" + to.got.repaired + "'"
 	default:
 		return fmt.Sprintf("wait %s\nexpire", to.now-at.now)
 	}
 }
 
-// quoteFiles returns the lines that write the quotes of a cart.
-func quoteFiles(c model.Cart) (lines string) {
-	for _, item := range c.Items {
-		if ids := lineIDs(item.Lines); ids != nil {
-			lines += fmt.Sprintf("quote %s.json %s=1\n", strings.Join(ids, ""), strings.Join(ids, "=1 "))
-		}
-	}
-	return lines
-}
+// decimal formats an amount below 100.
+func decimal(minor int64) string { return fmt.Sprintf("0.%02d", minor) }
 
 func cartFlags(c ledger.Command) (flags string) {
+	flags = " --currency BRL --item goods=" + decimal(*c.Order.Total)
 	for _, a := range c.Attributes {
 		flags += flag(true, "attribute", a.Name+"="+a.Value)
 	}
@@ -135,7 +110,7 @@ func cartFlags(c ledger.Command) (flags string) {
 		flag(c.Order.UpToTotal != 0, "up-to-total", "0.0", c.Order.UpToTotal)
 }
 
-// benefitText returns the value of --benefit. A quote's file is named after its lines, each of amount 1.
+// benefitText returns the value of --benefit.
 func benefitText(b ledger.CartBenefit) string {
 	text := b.Key + ",code=" + b.Code + ",type=coupon"
 	if strings.HasPrefix(strings.ToUpper(b.Code), "GIFT") {
@@ -152,13 +127,5 @@ func benefitText(b ledger.CartBenefit) string {
 	default:
 		text += fmt.Sprint(",minor=", b.Amount)
 	}
-	text += ",currency=" + currency
-	if b.Quote == nil {
-		return text
-	}
-	text += ",quote="
-	for _, l := range b.Quote.Lines {
-		text += l.ID
-	}
-	return text + ".json"
+	return text + ",currency=" + currency
 }

@@ -34,10 +34,9 @@ func (s *State) revise(n int8, c Cart) Response {
 			refused |= inProgress // another benefit may be refused for the pin alone
 		}
 		s.Last, s.lastReleased = n, false
-		s.revisions[n] = revision{standing: rejected, cart: c, refused: refused}
+		s.revisions[n] = revision{standing: rejected, cart: c, refused: refused, total: s.ampleTotal(c)}
 		return Response{Refused: refused}
 	}
-	next.priceLines(n, s.Current)
 	*s = next
 	s.forget()
 	s.settle()
@@ -58,7 +57,7 @@ func (s *State) checkPaid(c Cart) (refused Reasons) {
 		case item.Source == None || b.spent == 0:
 		case item.Source != b.source:
 			refused |= illegal | mismatch
-		case s.isGross(c, k) && (item.Lines != 0 || !s.adds(c)):
+		case s.isGross(c, k) && !s.adds(c):
 			refused |= ambiguous
 		case item.Amount < b.spent:
 			refused |= illegal
@@ -100,7 +99,7 @@ func (s *State) spentUpTo(items [Keys]Item) (sum int8) {
 func (s State) with(n int8, c Cart) (State, Reasons) {
 	before := s.benefits
 	s.Last, s.Current, s.lastReleased = n, n, false
-	s.revisions[n] = revision{standing: open, cart: c}
+	s.revisions[n] = revision{standing: open, cart: c, prices: s.prices()}
 	wants := &s.revisions[n].wants
 	var refused Reasons
 	for k, item := range c.Items {
@@ -116,7 +115,7 @@ func (s State) with(n int8, c Cart) (State, Reasons) {
 		case moves && b.held > 0:
 			refused |= inProgress
 		case moves:
-			s.renew(k, item.Source, c.Customer)
+			*b = benefit{source: item.Source, customer: c.Customer}
 			s.setRefundsAside(n, k)
 		}
 		if wants[k] = item; !item.UpTo {
@@ -124,6 +123,7 @@ func (s State) with(n int8, c Cart) (State, Reasons) {
 		}
 	}
 	refused |= s.share(wants, c.Total, before)
+	s.revisions[n].total = s.prices()*Price + cost(*wants)
 	for k, b := range s.benefits {
 		if b.held > 0 && (b.source != before[k].source || b.held > before[k].held) {
 			refused |= s.closed(b.source, before[k])

@@ -11,23 +11,18 @@ func (s *State) bind(id, n int8) {
 	switch {
 	case p.success != unheard:
 	case !p.bound:
-		p.bound, p.revision = true, cmp.Or(n, s.implied())
+		p.bound, p.revision = true, cmp.Or(n, s.Current)
 	case n > p.revision:
 		p.revision, p.failed, p.failing = n, false, false
 	}
 }
 
-// implied returns the revision of a new payment that names none. If the customer has given up an edit, the payment is
-// the one behind an earlier commit.
-func (s *State) implied() int8 {
-	if s.revisions[s.Current].standing == released {
-		return cmp.Or(s.oldestUnclaimed(), s.Current)
-	}
-	return s.Current
-}
-
 // commit handles a plain CommitOrder, which spends a whole revision or nothing.
 func (s *State) commit(id, named int8) Response {
+	if s.isFurther(id, named) {
+		isRepeat := s.payments[id].success != unheard
+		return Response{Warned: s.commitPaid(id, named), Replayed: isRepeat}
+	}
 	if p := s.payments[id]; p.success == buys {
 		if named > p.revision {
 			return s.buyEdit(id, named)
@@ -43,32 +38,23 @@ func (s *State) commit(id, named int8) Response {
 	n := p.revision
 	r := &next.revisions[n]
 	switch {
-	case s.Current == 0 && named == 0 && s.lastReleased:
+	case s.Current == 0 && s.lastReleased:
 		return Response{Refused: illegal}
-	case s.Current == 0 && named == 0:
+	case s.Current == 0:
 		return Response{Refused: notFound}
-	case s.Current == 0, named != 0 && named != n && (p.success == unheard || named < n):
+	case named != 0 && named != n && (p.success == unheard || named < n):
 		return Response{Refused: stale}
-	case r.standing == bought && (id == Nobody && (named != 0 && r.anonymous || n != s.Current) || n != s.Current && s.payments[id].revision == n):
+	case r.standing == bought && s.payments[id].revision == n:
 		return Response{Replayed: true}
 	case n != s.Current && !(p.pins && s.isPinned(n) && s.payments[id].revision == n && s.isHeld(n)):
 		return Response{Refused: stale}
-	case r.standing == released && id == Nobody && named == 0 && s.paid > 0:
-		return Response{Replayed: true}
 	case r.standing == released:
 		return Response{Refused: illegal}
-	case id != Nobody && r.standing != bought && p.success == twice:
+	case p.success == twice:
 		return Response{Replayed: true}
-	case id != Nobody && r.standing != bought && s.paidBesides(id, r.versionOf):
+	case s.paidBesides(id, r.versionOf):
 		p.success, p.purchase, p.pins = twice, r.versionOf, false
 		*s = next
-		return Response{Replayed: true}
-	}
-	replayed := !s.lacks(n) && !s.requotes(n)
-	if replayed && r.standing == bought && (id == Nobody || r.unclaimed || s.payments[P1+P2-id].success == buys && s.paidBesides(id, n)) {
-		if id != Nobody {
-			*s = next // the payment is bound, so that its retry cannot spend a later edit
-		}
 		return Response{Replayed: true}
 	}
 	if refused := next.retakeAll(n); refused != 0 {
@@ -76,19 +62,22 @@ func (s *State) commit(id, named int8) Response {
 	}
 	next.buy(id)
 	*s = next
-	return Response{Replayed: replayed}
+	return Response{}
+}
+
+// isFurther reports whether a plain commit is for the current revision, which is paid. It then counts as a reported success.
+func (s *State) isFurther(id, named int8) bool {
+	n := cmp.Or(max(named, s.payments[id].revision), s.Current)
+	return n == s.Current && s.revisions[n].standing == bought
 }
 
 // commitPaid handles a CommitOrder with paid, and reports whether anything of its revision stays unspent.
 func (s *State) commitPaid(id, named int8) bool {
-	if n := cmp.Or(named, s.implied()); id == Nobody && s.revisions[n].standing == bought {
-		return (s.revisions[n].anonymous || s.revisions[n].unclaimed) && s.lacks(n)
-	}
-	s.succeed(id, named, id != Nobody)
+	s.succeed(id, named)
 	n := s.payments[id].revision
 	s.settle()
-	if id == Nobody && s.payments[id].success == unheard || s.isBuyer(id, n) {
-		return s.lacks(n)
+	if s.isBuyer(id, n) {
+		return s.isUnderpaid(n)
 	}
 	return s.boughtNothing(id)
 }
@@ -96,37 +85,20 @@ func (s *State) commitPaid(id, named int8) bool {
 // buy lets a payment pay for its revision.
 func (s *State) buy(id int8) {
 	p := &s.payments[id]
-	n := p.revision
-	r := &s.revisions[n]
-	spender := id
-	if id == Nobody && p.success != unheard {
-		spender = vouched
-	}
 	p.success, p.pins = buys, false
-	if id == Nobody && !r.anonymous {
-		r.anonymous, r.unclaimed = !p.confirmed, true
-	}
-	s.buyRevision(n, spender)
+	s.buyRevision(p.revision)
 }
 
 // buyRevision makes revision n the paid one. Later revisions that take anything away from that become void. It then
 // spends what is held or can be held again.
-func (s *State) buyRevision(n, spender int8) {
+func (s *State) buyRevision(n int8) {
 	r := &s.revisions[n]
-	isNew := r.standing != bought
-	if isNew {
-		for k, b := range s.benefits {
-			r.earlier[k] = b.worths
-		}
-	}
-
 	r.standing, s.paid = bought, n
 	s.markVersions(n)
 	for later := n + 1; later <= s.Last; later++ {
 		for k, want := range r.wants {
 			other := s.revisions[later].wants[k]
-			buysMore := s.due(n, k) > 0 || isNew && want.isQuoted()
-			if buysMore && (other.Source != want.Source || other.Amount < want.Amount) && s.revisions[later].payable() {
+			if s.due(n, k) > 0 && (other.Source != want.Source || other.Amount < want.Amount) && s.revisions[later].payable() {
 				s.revisions[later].standing = void
 			}
 		}
@@ -137,7 +109,7 @@ func (s *State) buyRevision(n, spender int8) {
 	s.trim(n)
 	for k := range Keys {
 		s.retake(n, k, false)
-		s.spend(n, k, spender)
+		s.spend(n, k)
 	}
 }
 
@@ -157,9 +129,7 @@ func (s *State) retake(n int8, k int, repair bool) Reasons {
 	}
 	before := *s
 	if b.held+b.spent == 0 {
-		unquotable := s.emptied[k].unquotable
-		s.renew(k, source, s.revisions[n].cart.Customer)
-		b.unquotable = unquotable
+		*b = benefit{source: source, customer: s.revisions[n].cart.Customer}
 	}
 	b.held = s.due(n, k)
 	refused := s.excess()
@@ -178,34 +148,15 @@ func (s *State) retake(n int8, k int, repair bool) Reasons {
 	return refused
 }
 
-// spend spends what benefit k holds for revision n, and applies that revision's quote.
-func (s *State) spend(n int8, k int, id int8) {
-	b, want := &s.benefits[k], &s.revisions[n].wants[k]
-	for range min(b.held, s.needs(n, k)) {
-		if earlier := s.revisions[n].earlierRefunds[k]; b.spent == 0 && earlier > 0 {
-			s.refunded[k] = earlier
-		}
-		s.charge(k)
-		b.held--
-		b.spent++
-		b.spentBy |= 1 << id
-		b.paidBy |= 1 << id
+// spend spends what benefit k holds for revision n.
+func (s *State) spend(n int8, k int) {
+	b := &s.benefits[k]
+	amount := min(b.held, s.needs(n, k))
+	if earlier := s.revisions[n].earlierRefunds[k]; amount > 0 && b.spent == 0 && earlier > 0 {
+		s.refunded[k] = earlier
 	}
-	if want.Lines != 0 && b.source == want.Source && b.spent == want.Amount {
-		b.lines, b.worths, b.sinceQuote = want.Lines, s.revisions[n].worths[k], 0
-	} else if want.Lines != 0 {
-		s.blurred = true
-	}
-}
-
-// requotes reports whether revision n has a quote that is not applied yet.
-func (s *State) requotes(n int8) bool {
-	for _, want := range s.revisions[n].wants {
-		if (want.Lines != 0 || s.revisions[n].inherits != 0) && s.revisions[n].standing != bought {
-			return true
-		}
-	}
-	return false
+	b.held -= amount
+	b.spent += amount
 }
 
 // isHeld reports whether all that revision n has yet to spend is held.
@@ -228,23 +179,11 @@ func (s *State) lacks(n int8) bool {
 	return false
 }
 
-func (s *State) oldestUnclaimed() int8 {
-	for n := range s.Last + 1 {
-		if s.revisions[n].unclaimed {
-			return n
-		}
-	}
-	return 0
-}
-
 // succeed records a reported success, which settle then applies.
-func (s *State) succeed(id, named int8, claims bool) {
+func (s *State) succeed(id, named int8) {
 	p := &s.payments[id]
 	if p.success != unheard {
 		return
-	}
-	if claims && !p.bound && named == 0 {
-		named = s.oldestUnclaimed()
 	}
 	s.bind(id, named)
 	for _, other := range s.payments {
@@ -257,9 +196,7 @@ func (s *State) succeed(id, named int8, claims bool) {
 
 // settle applies every success and failure whose revision has arrived, and returns the holds that nothing needs.
 func (s *State) settle() {
-	s.retakeUses()
-
-	turns := []int8{Nobody, P1, P2}
+	turns := []int8{P1, P2}
 	slices.SortStableFunc(turns, func(x, y int8) int { return cmp.Compare(s.payments[x].turn, s.payments[y].turn) })
 	for _, id := range turns {
 		p := &s.payments[id]
@@ -270,18 +207,12 @@ func (s *State) settle() {
 			p.pins, p.turn = false, 0
 			s.judge(id)
 		}
-		if r := &s.revisions[p.revision]; p.success == buys && p.confirmed {
-			r.confirmed = true
-		}
 	}
 	for id := range int8(Payments) {
 		if p := &s.payments[id]; p.failing && p.revision <= s.Last {
 			p.failing = false
 			s.end(p.revision)
 		}
-	}
-	if p := &s.payments[Nobody]; p.success == unheard || p.success == buys || p.success == twice {
-		*p = payment{}
 	}
 	s.trim(0)
 }
@@ -293,11 +224,7 @@ func (s *State) judge(id int8) {
 	switch r := &s.revisions[n]; {
 	case p.status == Refunded:
 		p.success = stray
-	case r.unclaimed:
-		p.success, r.unclaimed = buys, id == Nobody
-	case id == Nobody && r.standing == bought:
-		p.success = twice
-	case id != Nobody && !s.Split && s.paidBesides(id, s.purchaseOf(n)):
+	case !s.Split && s.paidBesides(id, s.purchaseOf(n)):
 		p.success, p.purchase = twice, s.purchaseOf(n)
 	case n < s.paid || !r.payable() && r.standing != bought:
 		p.success = stray
@@ -322,8 +249,7 @@ func (s *State) fact(e Event) {
 	p := &s.payments[e.Payment]
 	switch {
 	case e.Result == Succeeded:
-		s.succeed(e.Payment, e.Revision, true)
-		p.confirmed = true
+		s.succeed(e.Payment, e.Revision)
 	case e.Result == Failed && p.success == buys:
 		p.denials++
 	case p.success != unheard:

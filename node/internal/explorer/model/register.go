@@ -3,7 +3,7 @@ package model
 // start handles StartPayment. The second payment supersedes the first, unless they are the parts of a split.
 func (s *State) start(e Event) Response {
 	old := s.payments[e.Payment]
-	same := e.Amount == old.amount && e.Waits == old.waits
+	same := e.Waits == old.waits
 	switch n := e.Revision; {
 	case old.status == Unregistered:
 	case n != 0 && n < old.registered:
@@ -30,7 +30,7 @@ func (s *State) start(e Event) Response {
 	if p.round = max(p.round, other.round); s.paid > 0 && p.registered > s.paid {
 		p.round = s.paid + 1
 	}
-	p.amount, p.waits, p.supersedes = e.Amount, e.Waits, s.Supersedes(e.Payment)
+	p.waits, p.supersedes = e.Waits, s.Supersedes(e.Payment)
 	switch {
 	case s.Split || other.round != p.round || old.status != Unregistered && old.round == p.round:
 	case other.status == Paid:
@@ -75,9 +75,6 @@ func (s *State) report(id int8, result Result) {
 	switch result {
 	case Succeeded:
 		p.status = Paid
-		for k := range s.benefits {
-			s.benefits[k].paidBy |= 1 << id
-		}
 		if s.Split && other.status != Paid {
 			p.pins = true
 			return
@@ -85,9 +82,7 @@ func (s *State) report(id int8, result Result) {
 		if s.Split {
 			other.pins, other.success = false, early
 		}
-		p.silent = !p.confirmed && other.status == Paid && other.revision == p.revision && other.round == p.round && !s.Split
-		p.confirmed = p.confirmed || !p.silent
-		s.succeed(id, 0, false)
+		s.succeed(id, 0)
 	case Failed:
 		p.status = NotPaid
 		if p.success == unheard {
@@ -101,42 +96,14 @@ func (s *State) report(id int8, result Result) {
 	}
 }
 
-// refundPayment handles a full refund or chargeback. A zero-cost use returns once the whole order is refunded.
-func (s *State) refundPayment(e Event) {
-	p := &s.payments[e.Payment]
+// chargeBack handles the chargeback of a whole payment.
+func (s *State) chargeBack(id int8) {
+	p := &s.payments[id]
 	p.status = Refunded
 	if p.success == unheard {
-		s.fact(Event{Payment: e.Payment, Result: Failed})
-	}
-	for k, item := range e.Cart.Items {
-		if item.Amount > 0 {
-			s.refund(k, item.Amount)
-		}
-	}
-	for k, b := range s.benefits {
-		if b.source == Shipping && b.spent > 0 && !s.anyPayment(Paid) && s.buyersAreRegistered() {
-			s.refund(k, b.spent)
-			s.returnedUses[k] = true
-		}
+		s.fact(Event{Payment: id, Result: Failed})
 	}
 }
 
-// retakeUses takes the zero-cost uses again once the order is no longer refunded in full, and as soon as they are free.
-func (s *State) retakeUses() {
-	for k := range Keys {
-		s.returnedUses[k] = s.returnedUses[k] && s.emptied[k].source == Shipping
-		if !s.returnedUses[k] || !s.anyPayment(Paid) {
-			continue
-		}
-
-		next := *s
-		next.reinstate(k, 1)
-		next.returnedUses[k] = false
-		if next.excess() == 0 {
-			*s = next
-		}
-	}
-}
-
-// Payment returns the state and the amount of a payment.
-func (s *State) Payment(id int8) (Status, int8) { return s.payments[id].status, s.payments[id].amount }
+// Payment returns the state of a payment.
+func (s *State) Payment(id int8) Status { return s.payments[id].status }

@@ -10,7 +10,7 @@ func (s State) Step(e Event) (State, Response) {
 		r = s.hold(e.Revision, e.Cart)
 	case Commit:
 		r = s.commit(e.Payment, e.Revision)
-		r.Warned = r.Refused == 0 && s.payments[e.Payment].success == twice && s.boughtNothing(e.Payment)
+		r.Warned = r.Warned || r.Refused == 0 && s.payments[e.Payment].success == twice && s.boughtNothing(e.Payment)
 	case CommitPaid:
 		r.Warned = s.commitPaid(e.Payment, e.Revision)
 	case Release:
@@ -22,13 +22,9 @@ func (s State) Step(e Event) (State, Response) {
 	case Fact:
 		s.fact(e)
 	case Refund:
-		r.Refused = s.refundOne(e.Key, e.Line)
-	case RefundOrder:
-		r = s.refundOrder(e)
-	case Undo:
-		s.undo(e.Refund)
-	case RefundPayment, Chargeback:
-		s.refundPayment(e)
+		s.refund(int(e.Key))
+	case Chargeback:
+		s.chargeBack(e.Payment)
 	case Expire, Outlive:
 		s.expire(e.Kind == Outlive)
 	case ExpireGrant:
@@ -50,38 +46,23 @@ func (s State) Step(e Event) (State, Response) {
 
 // Possible reports whether e can happen in s, and is within the model's scope.
 func (s *State) Possible(e Event) bool {
-	if s.shortUndos() > 0 { // until the rival gives way and the undo is repeated
-		return e.Kind == Return && s.rival[e.Source] > 0 || e.Kind == Undo && s.refunds[e.Refund].undone && s.undoInScope(e.Refund)
-	}
-
 	p := &s.payments[e.Payment]
 	switch e.Kind {
-	case RefundOrder:
-		return s.refundInScope(e)
-	case Undo:
-		return s.undoInScope(e.Refund)
 	case Start:
-		return s.NextRefund() == 0
+		return e.Revision != 0 || s.Current == 0
 	case Hold:
-		return e.Revision > 0 && e.Revision <= MaxRevision && s.mayQuote(e.Cart)
+		return e.Revision > 0 && e.Revision <= MaxRevision
 	case Check:
 		return s.Last < MaxRevision
 	case Commit, CommitPaid, Fact:
-		// The model follows one success without a payment ID at a time, and the parts of a split only by their reports.
-		return !s.Split && (e.Payment != Nobody || p.success == unheard)
+		// The model follows the parts of a split only by their reports.
+		return !s.Split && (e.Revision != 0 || !s.NeedsRevision(e))
 	case Report:
-		return p.status != Unregistered && (e.Result != Succeeded || !s.returnedAlone)
+		return p.status != Unregistered
 	case Refund:
-		// A promotion that a registered payment bought goes back with that payment.
-		// The manual asks to commit or release an edit of the quote first.
 		b := &s.benefits[e.Key]
-		requoted := b.held == 0 && s.revisions[s.Current].standing != released && s.requotes(s.Current)
-		priced := (e.Line != 0) == (b.lines != 0) && (e.Line == 0 || !s.blurred)
-		withPayment := b.source != Card && s.anyPayment(Paid)
-		return b.spent > 0 && priced && !requoted && !withPayment && !s.getsGrace(b.source)
-	case RefundPayment:
-		withGrace := slices.ContainsFunc(e.Cart.Items[:], func(item Item) bool { return s.getsGrace(item.Source) })
-		return p.status == Paid && e.Cart == s.Refundable() && !withGrace
+		emptiesEdit := b.spent == 1 && s.Current > s.paid
+		return b.spent > 0 && b.source != Shipping && !emptiesEdit && !s.revoked[b.source] && !s.getsGrace(b.source)
 	case Chargeback:
 		return p.status == Paid
 	case Outlive:
@@ -96,37 +77,23 @@ func (s *State) Possible(e Event) bool {
 	case Return:
 		return s.rival[e.Source] > 0 && !s.getsGrace(e.Source)
 	case Repair:
-		return s.View().Cases != Cases{}
+		return s.isUnderpaid(s.paid)
 	}
 	return true
+}
+
+// NeedsRevision reports whether e is a message about a payment that is refused unless it names its revision.
+func (s *State) NeedsRevision(e Event) bool {
+	isSuccess := e.Kind == Commit || e.Kind == CommitPaid || e.Kind == Fact && e.Result == Succeeded
+	return s.Current != 0 && (e.Kind == Start || isSuccess && s.payments[e.Payment].success == unheard)
 }
 
 // getsGrace reports whether a refund to a source would be spendable for 30 days, which the wallet explorer models.
 func (s *State) getsGrace(source Source) bool { return source == Card && s.grantExpired }
 
-// Disputed reports whether a registered payment has failed although a commit or a fact said that it was paid. With
-// further payments, the model does not predict which benefits the reconciler then suspects.
-func (s *State) Disputed() bool {
-	return slices.ContainsFunc(s.payments[:], func(p payment) bool { return p.status == NotPaid && p.success != unheard })
-}
-
 // Sent returns the cart that used up a revision number, if one did.
 func (s *State) Sent(n int8) (Cart, bool) {
 	return s.revisions[n].cart, s.revisions[n].standing != skipped
-}
-
-// Refundable lists the money that a refund of the order returns. It leaves out benefits that an edit blocks.
-func (s *State) Refundable() (c Cart) {
-	for k, b := range s.benefits {
-		if b.spent > 0 && b.held == 0 && b.source != Shipping {
-			c.Items[k] = Item{Source: b.source, Amount: b.spent}
-		}
-	}
-	return c
-}
-
-func (s *State) anyPayment(status Status) bool {
-	return s.payments[P1].status == status || s.payments[P2].status == status
 }
 
 func (s *State) spentOn(source Source) bool {
@@ -140,7 +107,7 @@ func (s *State) spentOn(source Source) bool {
 
 // usage adds up the order and its rival. It counts expired credits as available.
 func (s *State) usage() View {
-	v := View{Available: [Budgets]int8{Funds + s.Extra, Funds, Funds}}
+	v := View{Available: [Budgets]int8{Funds, Funds, Funds}}
 	add := func(b benefit) {
 		if b.held+b.spent == 0 {
 			return
@@ -228,37 +195,17 @@ func (s *State) expire(outlive bool) {
 	}
 }
 
-func (s *State) refundOne(k int8, line uint8) Reasons {
+// refund returns 1 of benefit k.
+func (s *State) refund(k int) {
 	b := &s.benefits[k]
-	if b.held > 0 {
-		return illegal
-	}
-	if b.lines&line != line {
-		return noLine | overRefund
-	}
-	amount := int8(1)
-	if line != 0 {
-		amount = *b.worths.of(line)
-		s.takeLine(int(k), line)
-	}
-	s.returnedAlone = s.returnedAlone || b.isPromotion()
-	s.refund(int(k), amount)
-	return 0
-}
-
-func (s *State) refund(k int, amount int8) {
-	b := &s.benefits[k]
-	b.spent -= amount
-	b.sinceQuote += amount
-	b.unquotable = b.unquotable || b.lines == 0
-	s.refunded[k] += amount
+	b.spent--
+	s.refunded[k]++
 	for n := range s.revisions {
 		if want := &s.revisions[n].wants[k]; want.Source == b.source {
-			s.revisions[n].overRefunded[k] += max(0, amount-want.Amount)
-			want.Amount = max(0, want.Amount-amount)
+			want.Amount = max(0, want.Amount-1)
 		}
 	}
 	if b.spent == 0 {
-		*b, s.emptied[k] = benefit{}, *b
+		*b = benefit{}
 	}
 }

@@ -3,6 +3,8 @@
 //
 // A [State] is a comparable value, and [State.Step] is a pure function of it. All amounts are net of refunds: a refund
 // lowers what was spent, and what each revision wants, by the same amount.
+//
+// Every payment has the amount [Price], so the model needs no account. Package totals explores the money.
 package model
 
 // Budget is a budget or wallet.
@@ -19,6 +21,9 @@ const (
 
 // Funds is the initial balance of every budget but Unfunded.
 const Funds = 2
+
+// Price is the amount of each payment, and what a cart costs beyond its benefits.
+const Price = 10
 
 // Source is what pays a benefit: a budget, and possibly a code.
 type Source uint8
@@ -49,7 +54,6 @@ const (
 	Keys         = 4  // benefit keys of the order; carts leave the last to CheckCode
 	Customers    = 2  // the rival is customer 0
 	MaxRevision  = 24 // the highest revision number
-	Refunds      = 3  // the refund IDs of RefundOrder
 	keptRevision = 8  // how many revisions the order remembers besides the bound ones
 )
 
@@ -58,12 +62,7 @@ type Item struct {
 	Source Source
 	Amount int8
 	UpTo   bool
-	// Lines is the quote: a bit for each order line, all of amount 1. It is 0 without a quote.
-	Lines uint8
 }
-
-// isQuoted reports whether the item divides an amount over lines.
-func (i Item) isQuoted() bool { return i.Lines != 0 && i.Amount > 0 }
 
 // Cart is the content of a HoldOrder.
 type Cart struct {
@@ -75,14 +74,11 @@ type Cart struct {
 	Net   bool
 }
 
-// The payments. Nobody stands for a message without a payment ID.
+// The payments. 0 is that of an event without one.
 const (
-	Nobody = iota
-	P1
+	P1 = iota + 1
 	P2
 	Payments
-	// vouched spends for a repair, or for a reported success without a payment ID. No failure can be about it.
-	vouched
 )
 
 // Kind is the type of an event.
@@ -90,26 +86,23 @@ type Kind uint8
 
 // The kinds of events.
 const (
-	Hold          Kind = iota + 1 // HoldOrder of Cart as Revision
-	Commit                        // a plain CommitOrder
-	CommitPaid                    // CommitOrder with paid
-	Release                       // ReleaseOrder
-	Start                         // StartPayment of Amount, possibly with Waits
-	Report                        // ReportPayment with Result
-	Fact                          // a fact with Result
-	Refund                        // a refund of 1 of benefit Key, by Line if that is not 0
-	RefundOrder                   // RefundOrder of Extent under the ID Refund, possibly naming Payment
-	Undo                          // the undo of Refund
-	RefundPayment                 // a payment is refunded in full, with a line for each item of Cart
-	Chargeback                    // a payment is charged back in full, without lines
-	Expire                        // the holds' time to live passes
-	Outlive                       // max_lifetime and facts.deadline pass
-	ExpireGrant                   // the wallet's grant expires
-	Revoke                        // the code of Source is revoked
-	Take                          // the rival order spends Amount of Source
-	Return                        // the rival order is refunded for Source
-	Check                         // CheckCode of Source, for Cart.Customer
-	Repair                        // an operator applies the suggested repairs
+	Hold        Kind = iota + 1 // HoldOrder of Cart as Revision
+	Commit                      // a plain CommitOrder
+	CommitPaid                  // CommitOrder with paid
+	Release                     // ReleaseOrder
+	Start                       // StartPayment, possibly with Waits
+	Report                      // ReportPayment with Result
+	Fact                        // a fact with Result
+	Refund                      // RefundOrder of 1 of benefit Key
+	Chargeback                  // a registered payment is charged back in full, which moves no benefit
+	Expire                      // the holds' time to live passes
+	Outlive                     // max_lifetime and facts.deadline pass
+	ExpireGrant                 // the wallet's grant expires
+	Revoke                      // the code of Source is revoked
+	Take                        // the rival order spends Amount of Source
+	Return                      // the rival order is refunded for Source
+	Check                       // CheckCode of Source, for Cart.Customer
+	Repair                      // an operator applies the suggested repairs
 )
 
 // Result is a channel's word about a payment.
@@ -132,10 +125,7 @@ type Event struct {
 	Cart              Cart
 	Source            Source
 	Amount, Key       int8
-	Line              uint8
 	Waits             bool
-	Extent            Extent
-	Refund            int8
 }
 
 // Reasons is a set of error codes. If several apply to one request, the product may return any of them.
@@ -154,8 +144,6 @@ const (
 	inProgress
 	tooLate
 	notFound
-	overRefund
-	noLine
 	undecided
 	alreadyPaid
 )
@@ -164,7 +152,7 @@ const (
 var ReasonNames = []string{
 	"STALE_REVISION", "IDEMPOTENCY_CONFLICT", "ILLEGAL_STATE", "BUDGET_MISMATCH", "AMBIGUOUS_AMOUNT",
 	"INSUFFICIENT_BUDGET", "LIMIT_REACHED", "CODE_REFUSED", "PAYMENT_IN_PROGRESS", "LATE_COMMIT",
-	"RESERVATION_NOT_FOUND", "REFUND_EXCEEDS_COMMITTED", "QUOTE_LINE_NOT_FOUND", "PAYMENT_UNKNOWN", "PAYMENT_ILLEGAL_STATE",
+	"RESERVATION_NOT_FOUND", "PAYMENT_UNKNOWN", "PAYMENT_ILLEGAL_STATE",
 }
 
 // Response is what the sender of an event learns.
@@ -174,8 +162,6 @@ type Response struct {
 	Replayed bool
 	// Warned is set if the order has a note: a payment did not spend its whole revision, or an amount was taken as gross.
 	Warned bool
-	// RefundNoted is set if a refund has left out a benefit without a quote, or has refilled a revoked gift card.
-	RefundNoted bool
 	// Amount and Held describe the benefits that a new revision lists.
 	Amount, Held [Keys]int8
 }
@@ -197,8 +183,6 @@ const (
 type State struct {
 	// Split makes the two payments the parts of one. Perishable gives the wallet's grant an expiry. Neither changes.
 	Split, Perishable bool
-	// Extra adds to the funds of Reclaiming, and does not change either.
-	Extra int8
 
 	// Last is the highest revision number that is used up, and Current is the revision that the order holds.
 	Last, Current int8
@@ -209,20 +193,9 @@ type State struct {
 	refunded      [Keys]int8 // since the benefit was last new
 	payments      [Payments]payment
 
-	refunds [Refunds]orderRefund
-	// emptied holds the benefits that are refunded in full, for an undo.
-	emptied [Keys]benefit
-	// blurred is set once the model no longer knows what each line is worth.
-	blurred       bool
-	returnedLines uint8
-
 	rival        [Sources]int8
 	revoked      [Sources]bool
 	grantExpired bool
-	// returnedAlone is set once a promotion was refunded without a payment.
-	returnedAlone bool
-	// returnedUses marks the zero-cost benefits that have followed the refund of all registered payments.
-	returnedUses [Keys]bool
 }
 
 // benefit is what the order has under one key.
@@ -230,14 +203,6 @@ type benefit struct {
 	source      Source
 	customer    int8
 	held, spent int8
-	// lines has a bit for each unrefunded line. sinceQuote is what was refunded since they were quoted.
-	lines      uint8
-	worths     worths
-	sinceQuote int8
-	// unquotable is set by a refund without a quote.
-	unquotable bool
-	// spentBy has a bit for each payment that spent some of it, and paidBy for each registered one that it was part of.
-	spentBy, paidBy uint8
 }
 
 type standing uint8
@@ -257,25 +222,14 @@ type revision struct {
 	cart     Cart
 	refused  Reasons
 	wants    [Keys]Item
-	worths   [Keys]worths
-	// earlier is what each line was worth before the revision was bought.
-	earlier [Keys]worths
-	// overRefunded is by how much refunds would have taken wants below 0.
-	overRefunded [Keys]int8
+	// total is the price that the revision was sent with, and prices how often Price is part of it.
+	total, prices int8
 	// earlierRefunds is what each benefit had refunded when a later revision held it anew.
 	earlierRefunds [Keys]int8
-	// inherits has a bit for each benefit that takes over the quote of the previous revision.
-	inherits uint8
 	// keepsGross is set if an amount of the cart was taken as gross.
 	keepsGross bool
-	// cost is what was spent for this revision and no earlier one.
-	cost [Keys]int8
 	// versionOf is the paid revision that is the same purchase. raisedBy is the payment that bought this one as an edit.
 	versionOf, raisedBy int8
-	// anonymous is set if a commit without a payment ID bought the revision, and unclaimed until a payment claims that.
-	anonymous, unclaimed bool
-	// confirmed is set once a fact or a report has said that the revision is paid.
-	confirmed bool
 }
 
 func (r *revision) payable() bool {
@@ -296,9 +250,9 @@ const (
 
 type payment struct {
 	status Status
-	// amount, registered (the revision), waits and supersedes are those of the last StartPayment that took effect.
-	amount, registered int8
-	waits, supersedes  bool
+	// registered (the revision), waits and supersedes are those of the last StartPayment that took effect.
+	registered        int8
+	waits, supersedes bool
 	// round is the first revision that was unpaid when the payment was registered. Two successes of a round are one too many.
 	round int8
 	// revision is 0 for a bound payment while the order has no revision.
@@ -312,9 +266,6 @@ type payment struct {
 	purchase int8
 	// turn orders the successes that wait for a revision.
 	turn int8
-	// confirmed is set if the success came as a fact or a report. silent is set if the other registered payment had
-	// reported the same revision as paid.
-	confirmed, silent bool
 	// contradicted is set by a report that contradicts status. denials counts the failure facts after the purchase.
 	contradicted bool
 	denials      int8

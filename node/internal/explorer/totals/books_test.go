@@ -17,8 +17,8 @@ type books struct {
 
 	payments [maxPayment + 1]payment
 	refunds  [maxRefund + 1]giveback
-	// accepted is the excess that a person has accepted, for as long as it stays the same.
-	accepted       int
+	// waived is by how much accepted differences have lowered the price, as the order has last told it.
+	waived         int
 	frozen, voided bool
 }
 
@@ -33,11 +33,9 @@ type giveback struct {
 	event
 	// value is by how much it lowers the order's price.
 	value int
-	// disputed has, for a refund of everything, what it could not give back of each payment because that had gone back
-	// already. repaid marks the payments of which it has given back the rest.
-	disputed [maxPayment + 1]int
-	repaid   [maxPayment + 1]bool
-	undone   bool
+	// last is the highest revision that was sent before it.
+	last   int
+	undone bool
 }
 
 // record enters an event that has led from one view to the next.
@@ -45,6 +43,7 @@ func (b *books) record(e event, got answer, before, after view) {
 	if e.kind == holds {
 		b.last, b.cart = e.revision, event{}
 	}
+	b.waived = after.waived
 	if got.refusal != "" {
 		return
 	}
@@ -52,7 +51,7 @@ func (b *books) record(e event, got answer, before, after view) {
 	switch e.kind {
 	case holds:
 		b.cart = e
-		b.gross[e.revision] = e.amount + b.refundedValue()
+		b.gross[e.revision] = e.amount + b.refundedValue() + b.waived
 		b.due[e.revision] = got.due
 	case registers, pays, commits:
 		b.recordPayment(e)
@@ -60,18 +59,12 @@ func (b *books) record(e event, got answer, before, after view) {
 		b.recordGiveback(e, before, after)
 	case undoes:
 		b.refunds[e.refund].undone = true
-	case accepts:
-		b.accepted = before.excess()
 	case releases:
 		b.cart = event{}
 	case freezes:
 		b.frozen = true
 	case voids:
 		b.voided = true
-	}
-
-	if b.excess(after) != b.accepted || b.hasForeignMoney() {
-		b.accepted = 0
 	}
 }
 
@@ -91,17 +84,9 @@ func (b *books) recordPayment(e event) {
 }
 
 func (b *books) recordGiveback(e event, before, after view) {
-	r := giveback{event: e, undone: b.refunds[e.refund].undone}
-	switch e.kind {
-	case refunds:
-		r.value = e.amount + before.spent.sum() - after.spent.sum()
-		if e.isMoneyAlone() { // the shop pays an excess back before it gives anything away
-			r.value = max(0, e.amount-max(0, before.excess(), b.accepted))
-		}
-	case refundsAll:
-		for id := range b.payments {
-			r.repaid[id], r.disputed[id] = b.standing(id) > 0, b.reversed(id)
-		}
+	r := giveback{event: e, last: b.last, undone: b.refunds[e.refund].undone}
+	if e.kind == refunds {
+		r.value = e.goodwill + before.spent.sum() - after.spent.sum()
 	}
 	b.refunds[e.refund] = r
 }
@@ -125,11 +110,11 @@ func (b *books) price(revision int) int {
 	if b.isCancelled() {
 		return 0
 	}
-	return max(0, b.gross[revision]-b.refundedValue())
+	return max(0, b.gross[revision]-b.refundedValue()-b.waived)
 }
 
-// excess returns how much more the customer has given than the paid revision costs.
-func (b *books) excess(v view) int { return v.spent.sum() + b.bank() - b.price(v.paid) }
+// excess returns how much more the customer has given than the paid revision costs, and is not owed.
+func (b *books) excess(v view) int { return v.spent.sum() + b.bank() - v.owed - b.price(v.paid) }
 
 // standing returns how much of a payment the shop has.
 func (b *books) standing(id int) int {
@@ -141,8 +126,8 @@ func (b *books) standing(id int) int {
 	for _, r := range b.refunds {
 		switch {
 		case r.undone:
-		case r.repaid[id]:
-			left = min(left, r.disputed[id])
+		case r.kind == refundsAll:
+			left -= r.payouts[id]
 		case r.kind == refunds && r.payment == id:
 			left -= r.amount
 		}
@@ -176,11 +161,6 @@ func (b *books) hasForeignMoney() bool {
 	return false
 }
 
-// isUntold reports whether the shop has refunded a line without saying what the bank gave back.
-func (r giveback) isUntold() bool { return r.line && r.amount == 0 }
-
-func (b *books) hasUntoldRefund() bool { return b.has(giveback.isUntold) }
-
 func (b *books) isCancelled() bool {
 	return b.has(func(r giveback) bool { return r.kind == refundsAll })
 }
@@ -200,7 +180,7 @@ func (b *books) nextRefund() int {
 }
 
 // complete gives an event its IDs and its route, and reports whether it can happen at a shop with these books.
-func (b *books) complete(e event, w world, v view) (_ event, possible bool) {
+func (b *books) complete(e event, v view) (_ event, possible bool) {
 	switch e.kind {
 	case holds:
 		e.revision = b.last + 1
@@ -216,12 +196,16 @@ func (b *books) complete(e event, w world, v view) (_ event, possible bool) {
 		return b.completePayment(e)
 	case refunds, refundsAll, reverses:
 		e.refund = b.nextRefund()
-		e.via = b.routeOfGiveback(e, v)
-		return e, e.refund < maxRefund && b.canGiveBack(e, w, v)
+		e.via = b.routeOfGiveback(e)
+		return b.withMoney(e, v), e.refund < maxRefund && b.canGiveBack(e, v)
 	case undoes:
 		r := b.refunds[e.refund]
 		e.via, e.payment, e.undone = r.via, r.payment, r.kind
-		return e, v.revision > 0 && e.refund <= b.nextRefund() && r.via != byRegistration
+		e.withGoods, e.payouts = r.kind != reverses, r.payouts
+
+		// The search of several lines follows an undo once an edit or a return has priced its refund in.
+		isPricedIn := r.kind == refunds && (b.isCancelled() || b.last > r.last)
+		return e, v.revision > 0 && e.refund <= b.nextRefund() && r.via != byRegistration && !isPricedIn
 	case accepts:
 		return e, v.differences != ""
 	case freezes:
@@ -268,32 +252,36 @@ func (b *books) completePayment(e event) (_ event, possible bool) {
 	return e, untouched && raises && (e.revision == p.revision || e.revision > p.revision && e.kind == commits)
 }
 
-// routeOfGiveback returns the event's route if that can carry it, and otherwise byCall.
-func (b *books) routeOfGiveback(e event, v view) route {
-	fitsPayment := b.payments[e.payment].registered && e.amount < b.standing(e.payment) && !b.refunds[e.refund].undone
-	waitsForEdit := e.benefits.sum() > 0 && v.held.sum() > 0
-
-	carries := [routes]bool{
-		byFact:         e.kind != refundsAll && !e.line,
-		byRegistration: fitsPayment && e.kind != refundsAll && !e.line && !waitsForEdit,
-		byRefund:       e.keep && e.amount == 0,
+// withMoney says why the money of a refund goes back. The shop pays an excess back before it gives goodwill.
+func (b *books) withMoney(e event, v view) event {
+	switch e.kind {
+	case refunds:
+		e.goodwill = max(0, e.amount-max(0, v.excess()))
+	case refundsAll:
+		for id := range b.payments {
+			e.payouts[id] = b.standing(id)
+		}
 	}
-	if carries[e.via] {
-		return e.via
-	}
-	return byCall
+	return e
 }
 
-func (b *books) canGiveBack(e event, w world, v view) bool {
+// routeOfGiveback returns the event's route if that can carry it, and otherwise byCall.
+func (b *books) routeOfGiveback(e event) route {
+	fitsPayment := b.payments[e.payment].registered && e.amount < b.standing(e.payment) && !b.refunds[e.refund].undone
+	if e.kind == refundsAll || e.via == byRegistration && !fitsPayment {
+		return byCall
+	}
+	return e.via
+}
+
+func (b *books) canGiveBack(e event, v view) bool {
 	switch {
 	case e.kind == reverses: // also before the payment's success
 		return v.revision > 0
 	case e.kind == refundsAll:
-		return v.verdict == ship && b.accepted <= 0 || v.verdict == underpaid
+		return v.verdict == ship || v.verdict == underpaid
 	case v.verdict != ship && v.verdict != overpaid, b.standing(e.payment) < max(1, e.amount):
 		return false
-	case e.line:
-		return w.quoted[coupon] && v.spent[coupon] > 0 && !b.has(func(r giveback) bool { return r.line })
 	default:
 		return e.benefits.beyond(v.spent) == amounts{}
 	}

@@ -87,12 +87,13 @@ func (p *product) drain(taken amounts) {
 
 		rival := "rival-" + keys[k]
 		hold := &cofferv1.HoldOrderRequest{
-			OrderId: rival, Revision: 1, Currency: currency, Ttl: durationpb.New(ttl),
+			OrderId: rival, Revision: 1, TotalMinor: new(int64(amount)), Currency: currency, Ttl: durationpb.New(ttl),
 			Benefits: []*cofferv1.CartBenefit{{BenefitKey: "all", Code: codes[k], CodeType: codeTypes[k], AmountMinor: int64(amount)}},
 		}
-		call(p, p.orders.HoldOrder, hold, "order hold", rival,
+		call(p, p.orders.HoldOrder, hold, "order hold", rival, "--currency", currency, "--total", amount,
 			fmt.Sprintf("--revision 1 --benefit all,code=%s,type=%s,amount=%d", codes[k], typeNames[k], amount))
-		call(p, p.orders.CommitOrder, &cofferv1.CommitOrderRequest{OrderId: rival}, "order commit", rival)
+		call(p, p.orders.CommitOrder, &cofferv1.CommitOrderRequest{OrderId: rival, Revision: 1, AmountMinor: new(int64)},
+			"order commit", rival, "--revision 1 --payment-amount 0")
 	}
 }
 

@@ -18,6 +18,7 @@ func (at *position) fault(what, format string, args ...any) *fault {
 // properties hold whatever the rules are, so they also find a wrong rule that the model shares with the product.
 var properties = []func(*position) *fault{
 	verdictAddsUp,
+	waiverIsAccepted,
 	differenceHasOneCase,
 	purchasesStaySpent,
 	sharesHaveReturned,
@@ -26,29 +27,44 @@ var properties = []func(*position) *fault{
 	responseIsCurrent,
 }
 
-// verdictAddsUp checks that a customer whose order ships has given exactly its total, unless a person has accepted the
-// difference, and that every other verdict is true as well.
+// verdictAddsUp checks that a customer whose order ships has given exactly its total, and
+// that every other verdict is true as well.
 func verdictAddsUp(at *position) *fault {
 	b, v := &at.books, at.seen
 	given, excess := v.spent.sum()+b.bank(), b.excess(v)
 
 	var isTrue bool
 	switch {
+	case v.owed > 0 && !b.isCancelled(): // the shop pays out with each refund
 	case v.verdict == review:
-		isTrue = b.hasForeignMoney() || b.hasUntoldRefund() || b.voided || v.otherCases != ""
+		isTrue = b.hasForeignMoney() || b.voided || v.otherCases != ""
 	case b.hasForeignMoney():
 	case v.verdict == ship:
-		isTrue = v.paid != 0 && v.difference == 0 && excess == b.accepted
+		isTrue = v.paid != 0 && v.difference == 0 && excess == 0
 	case v.verdict == underpaid, v.verdict == overpaid:
 		isTrue = v.difference > 0 && v.excess() == excess
 	case v.verdict == unpaid, v.verdict == refunded:
-		isTrue = given == b.accepted
+		isTrue = given == v.owed
 	}
 
 	if isTrue {
 		return nil
 	}
 	return at.fault("the verdict "+v.verdict, "the customer has given %d for a price of %d", given, b.price(v.paid))
+}
+
+// waiverIsAccepted checks that only an acceptance waives money. Other events can only take a waiver back.
+func waiverIsAccepted(at *position) *fault {
+	before, waived := at.previous.seen, at.seen.waived
+	limit := 0
+	if at.last.kind == accepts {
+		limit = before.waived - before.excess()
+	}
+
+	if waived < min(limit, before.waived) || waived > max(limit, before.waived) {
+		return at.fault("the waiver", "it was %d", before.waived)
+	}
+	return nil
 }
 
 func differenceHasOneCase(at *position) *fault {
@@ -70,7 +86,7 @@ func differenceHasOneCase(at *position) *fault {
 func purchasesStaySpent(at *position) *fault {
 	e, b, before := at.last, &at.books, at.previous.seen
 	returned := before.spent.beyond(at.seen.spent)
-	if returned.sum() == 0 || e.kind == refundsAll || e.line || e.kind == refunds && returned == e.benefits {
+	if returned.sum() == 0 || e.kind == refundsAll || e.kind == refunds && returned == e.benefits {
 		return nil
 	}
 
@@ -110,9 +126,8 @@ func dueAddsUp(at *position) *fault {
 		return nil
 	}
 
-	want := e.amount - v.spent.sum() - v.held.sum() - b.bank() + b.accepted
-	unknown := b.has(func(r giveback) bool { return r.isUntold() && b.standing(r.payment) > 0 })
-	if unknown || b.hasForeignMoney() || b.hasUntoldRefund() && v.due == absent {
+	want := e.amount - v.spent.sum() - v.held.sum() - b.bank()
+	if b.hasForeignMoney() {
 		want = absent
 	}
 	if v.due != want || v.total != e.amount {
@@ -123,7 +138,7 @@ func dueAddsUp(at *position) *fault {
 
 func paymentsAreListed(at *position) *fault {
 	for id, got := range at.seen.standing {
-		if want := at.books.standing(id); got != want && !at.books.hasUntoldRefund() {
+		if want := at.books.standing(id); got != want {
 			return at.fault("the list of payments", "%d of payment %d stand", want, id)
 		}
 	}

@@ -48,7 +48,7 @@ func compareResponse(at *position) *fault {
 
 	switch e.kind {
 	case holds:
-		if due := e.amount - wants.sum() - b.bank() + b.accepted; got.due != due {
+		if due := e.amount - wants.sum() - b.bank(); got.due != due {
 			return at.fault("the share of the benefits", "the model has %v, with %d due", wants, due)
 		}
 	case reloads:

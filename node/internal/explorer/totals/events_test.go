@@ -19,8 +19,6 @@ const (
 
 	// funds is the initial balance of the campaign and of the gift card.
 	funds, pricedFunds = 9, 99
-	// lineShare is what a benefit with a quote pays for the line "x". Its rest is for the line "y".
-	lineShare = 2
 )
 
 // amounts has an amount for each benefit.
@@ -42,9 +40,8 @@ type world struct {
 	// strict gives the campaign late_commit=reject.
 	strict bool
 	// apart keeps the campaign from sharing a transaction, so that the order goes through its phases.
-	apart  bool
-	quoted [benefits]bool
-	// priced gives the cart priced lines.
+	apart bool
+	// priced gives the cart several lines, in place of a total alone.
 	priced bool
 	// carts lets HoldCart price the lines and number the revisions.
 	carts bool
@@ -73,8 +70,8 @@ const (
 	registers                  // StartPayment
 	pays                       // a reported success
 	commits                    // CommitOrder without paid
-	refunds                    // goods come back, or the shop gives goodwill
-	refundsAll                 // RefundOrder of everything
+	refunds                    // benefits or money go back
+	refundsAll                 // everything comes back, and is paid out
 	reverses                   // a payment goes back
 	undoes                     // a refund or reversal is taken back
 	accepts                    // a person accepts the difference
@@ -106,8 +103,6 @@ const (
 	byCall route = iota
 	byFact
 	byRegistration
-	// byRefund reports a chargeback as RefundOrder of everything with keep_wallets, and is otherwise like byCall.
-	byRefund
 	routes
 )
 
@@ -123,6 +118,8 @@ type event struct {
 	benefits amounts
 	// rest is what stands of the payment, in the search for losses. A registered chargeback without an amount states it.
 	rest int
+	// payouts is what a refund of everything gives back of each payment.
+	payouts [maxPayment + 1]int
 	// units is what a return brings back, and cart what a revision adds.
 	units         [cartLines]int
 	cart          table
@@ -139,14 +136,14 @@ type event struct {
 	upTo      bool // the gift card pays what it can
 	misplaced bool // each code is typed into the field of the other
 	foreign   bool // the payment has another currency
-	line      bool // the refund is of the line "x"
+	withGoods bool // the undo also takes back the message about the goods
 	keep      bool // the reversal leaves the gift card spent
 	all       bool // the return is of everything
 	advised   bool // the search adds the event to check a position
 	ofOffer   bool // the payment is for the last revision, not for the paid one
 }
 
-func (e event) isMoneyAlone() bool { return !e.line && e.benefits.sum() == 0 }
+func (e event) isMoneyAlone() bool { return e.benefits.sum() == 0 }
 
 func hold(total, ofCoupon, ofGift int) event {
 	return event{kind: holds, amount: total, benefits: amounts{ofCoupon, ofGift}}
@@ -166,10 +163,6 @@ func register(payment, revision, amount int) event {
 
 func refund(payment, amount, ofCoupon, ofGift int) event {
 	return event{kind: refunds, payment: payment, amount: amount, benefits: amounts{ofCoupon, ofGift}}
-}
-
-func refundLine(payment, amount int) event {
-	return event{kind: refunds, payment: payment, amount: amount, line: true}
 }
 
 // cancel is a reversal that returns the gift card, and chargeback one that does not.
@@ -246,6 +239,8 @@ type view struct {
 	figures
 	spent, held amounts
 	standing    [maxPayment + 1]int
+	// waived is set only for a total alone.
+	waived int
 	// differences lists the open cases about a difference, such as "UNDERPAID 3", and otherCases the kinds of the rest.
 	differences, otherCases string
 

@@ -1,6 +1,6 @@
 //go:build long
 
-// Package totals explores orders that state their total. It has only tests.
+// Package totals explores the money of orders. It has only tests. Its first search sends a total alone, which is one line.
 //
 // Like the explorer of the parent directory, it sends every short sequence of events, and seeded longer ones. Its world
 // has fewer kinds of benefits and more kinds of payments, and it calls the public API. Each step is judged three times:
@@ -13,7 +13,7 @@
 //
 // A second search loses one message of each history, and checks that reconciliation finds it (losses_test.go).
 // The same histories get split captures and overlapping statements (statements_test.go).
-// A third gives the cart priced lines, and has its own books, checks and model (priced_*_test.go).
+// A third gives the cart several lines, and has its own books, checks and model (priced_*_test.go).
 // It also has money that is collected by a date (collection_*_test.go).
 // In a fourth, HoldCart makes the revisions (cart_*_test.go).
 package totals
@@ -196,7 +196,7 @@ func (s *search) try(from *position, e event) (*position, *fault) {
 		return s.tryPriced(from, e)
 	}
 
-	e, possible := from.books.complete(e, s.world, from.seen)
+	e, possible := from.books.complete(e, from.seen)
 	if !possible {
 		return from, nil
 	}

@@ -119,11 +119,7 @@ func discountOf(end *position) (discount int) {
 
 func (b *books) refundedDiscount() (sum int) {
 	for _, r := range b.refunds {
-		switch {
-		case r.undone:
-		case r.line:
-			sum += lineShare
-		default:
+		if !r.undone {
 			sum += r.benefits[coupon]
 		}
 	}

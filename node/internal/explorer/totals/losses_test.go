@@ -4,6 +4,7 @@ package totals
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/coffer-ledger/coffer/internal/long"
@@ -24,7 +25,7 @@ func TestLossesOnEveryRoute(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 
-	for via, name := range [routes]string{"calls", "facts", "registered payments", "chargebacks as refunds"} {
+	for via, name := range [routes]string{"calls", "facts", "registered payments"} {
 		t.Run(name, func(t *testing.T) {
 			exploreLosses(t, route(via), 1+setting(t, deeperEnv, 0))
 		})
@@ -193,7 +194,10 @@ func (s *lossSearch) replayWithout(end, lost *position) (at *position, same bool
 		if e.kind == pays && e.via == byRegistration { // only the result is lost
 			s.register(e)
 		}
-		s.print("# Lost:", lost.lines[len(lost.lines)-1])
+		if e.withGoods { // only the provider's word is lost, because no statement says where the goods are
+			s.undoGoods(e.refund)
+		}
+		s.print("# Lost:", strings.Join(lost.lines, "; "))
 	})
 
 	for _, later := range end.since(lost) {
@@ -225,12 +229,13 @@ func isRepairable(end *position, e event, truth files) bool {
 	}
 }
 
-func (v view) hasCase() bool { return v.differences != "" || v.otherCases != "" }
+// hasCase counts what the order owes, which is listed at once, and gets its case at the deadline.
+func (v view) hasCase() bool { return v.differences != "" || v.otherCases != "" || v.owed > 0 }
 
 // essence leaves out the revisions of a refunded order, of which none is shipped.
 func (v view) essence() view {
 	if v.verdict == refunded {
-		v.revision, v.paid = 0, 0
+		v.revision, v.paid, v.holdsEnded = 0, 0, false
 	}
 	return v
 }

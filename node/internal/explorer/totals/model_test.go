@@ -55,7 +55,7 @@ func (m *model) refusals(e event, b *books) (reasons []string) {
 		for k, amount := range e.benefits {
 			refuse(amount != 0 && (amount < m.spent[k] || e.misplaced && m.spent[k] > 0), "ILLEGAL_STATE")
 		}
-		refuse(m.wants(e, b).sum()+b.bank()-b.accepted > e.amount, "TOTAL_TOO_LOW")
+		refuse(m.wants(e, b).sum()+b.bank() > e.amount, "TOTAL_TOO_LOW")
 
 	case commits:
 		r := m.revisions[e.revision]
@@ -65,7 +65,7 @@ func (m *model) refusals(e event, b *books) (reasons []string) {
 		if r.bought { // what it could not spend is due in money
 			r.wants = m.spent
 		}
-		due := b.price(e.revision) - r.wants.sum() - b.bank() + b.accepted
+		due := b.price(e.revision) - r.wants.sum() - b.bank()
 
 		refuse(e.revision != m.current, "STALE_REVISION")
 		refuse(r.released && !r.bought, "ILLEGAL_STATE")
@@ -79,7 +79,7 @@ func (m *model) refusals(e event, b *books) (reasons []string) {
 func (m *model) wants(e event, b *books) amounts {
 	wants := m.spent.plus(e.benefits.beyond(m.spent))
 	if e.upTo {
-		left := e.amount - wants[coupon] - b.bank() + b.accepted
+		left := e.amount - wants[coupon] - b.bank()
 		wants[gift] = max(m.spent[gift], min(wants[gift], left, funds))
 	}
 	return wants
@@ -175,11 +175,6 @@ func (m *model) buy(n int, b *books) {
 
 func (m *model) refund(e event) {
 	shares := e.benefits
-	for k, quoted := range m.quoted {
-		if e.line && quoted {
-			shares[k] = min(lineShare, m.spent[k])
-		}
-	}
 	if e.kind == refundsAll {
 		shares = m.spent
 		m.release()
@@ -304,7 +299,7 @@ func (m *model) voidAfter(last int) {
 func (m *model) follows(e event, b *books) bool {
 	reversed := slices.ContainsFunc(m.returns[:], func(r returned) bool { return r.paid != 0 })
 	goodsCameBack := b.has(func(r giveback) bool { return r.kind != reverses })
-	unusual := b.frozen || b.voided || b.hasUntoldRefund() || b.hasForeignMoney() || b.isCancelled()
+	unusual := b.frozen || b.voided || b.hasForeignMoney() || b.isCancelled()
 
 	switch e.kind {
 	case pays, commits:
@@ -314,7 +309,7 @@ func (m *model) follows(e event, b *books) bool {
 	case registers:
 		return !m.strict
 	case refunds:
-		return !e.line || !goodsCameBack
+		return true
 	case reverses:
 		return !unusual && !goodsCameBack && !m.mingled
 	case undoes:
@@ -337,26 +332,17 @@ func (m *model) isHeldAnew(id int) bool {
 	return false
 }
 
-// allowsCase reports whether a case may be open beside that of the difference. Reconciliation opens one if a benefit has
-// returned, and no money of its registered payment is known to have. Each refund to a frozen card has one too.
+// allowsCase reports whether a case may be open beside that of the difference. Each refund to a frozen card has one.
 func (m *model) allowsCase(kinds string, b *books) bool {
 	for id, r := range b.refunds {
 		if b.frozen && m.returns[id].shares[gift] > 0 && !r.undone {
 			kinds = strings.Trim(strings.Replace(kinds, "REFUND_UNUSABLE", "", 1), ", ")
 		}
 	}
-
-	for id, r := range b.refunds {
-		moneyStays := r.isUntold() || r.kind == refundsAll || r.kind == reverses && b.standing(r.payment) > 0
-		if moneyStays && m.returns[id].shares[coupon] > 0 && kinds == "REVERSED_NOT_REFUNDED" {
-			return true
-		}
-	}
 	return kinds == ""
 }
 
-// refundHasNote reports whether a refund leaves out a benefit, or returns what the customer cannot spend.
+// refundHasNote reports whether a refund returns what the customer cannot spend.
 func (m *model) refundHasNote(e event, b *books) bool {
-	leavesOut := e.line && !m.quoted[gift] && m.spent[gift] > 0
-	return leavesOut || b.frozen && m.returns[e.refund].shares[gift] > 0
+	return b.frozen && m.returns[e.refund].shares[gift] > 0
 }

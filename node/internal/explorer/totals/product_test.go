@@ -207,6 +207,8 @@ func (p *product) observe() (v view) {
 	}
 	if p.world.priced {
 		p.observeLines(&v, res)
+	} else {
+		v.waived = int(res.GetWaivedMinor())
 	}
 	if p.world.dated {
 		v.listed = p.observeLists()

@@ -74,40 +74,82 @@ func (p *product) pay(e event) {
 	}
 }
 
+// goodsID returns the ID of the message that says what has come back for refund n.
+func goodsID(n int) string { return refundID(n) + "-goods" }
+
+func goodwillID(n int) string { return refundID(n) + "-goodwill" }
+
+// payoutID returns the ID under which refund n gives back money of a payment, if it may concern several.
+func payoutID(n, payment int) string {
+	if payment == p1 {
+		return refundID(n)
+	}
+	return refundID(n) + "-" + paymentID(payment)
+}
+
+// refund reports what has come back, and then its money. The answer has the shares and the note of the first.
 func (p *product) refund(e event) {
-	id, of := refundID(e.refund), paymentID(e.payment)
-	var lines []*cofferv1.FactLine
-	var lineFlags, benefitFlags string
+	p.reportGoods(e)
+	goods := p.at.got
+
+	if e.amount > 0 {
+		p.payOut(refundID(e.refund), e)
+	}
+	for payment, amount := range e.payouts {
+		if amount > 0 {
+			p.payOut(payoutID(e.refund, payment), event{payment: payment, amount: amount})
+		}
+	}
+
+	if e.kind == refundsAll || e.benefits.sum() > 0 {
+		p.at.got.shares, p.at.got.refundNote = goods.shares, goods.refundNote
+	}
+}
+
+// reportGoods sends the return of everything, or goodwill and the amounts of single benefits.
+func (p *product) reportGoods(e event) {
+	id, of := goodsID(e.refund), paymentID(e.payment)
+	if e.kind == refundsAll {
+		call(p, p.orders.RefundOrder, &cofferv1.RefundOrderRequest{OrderId: orderID, RefundId: id, Everything: true},
+			"order refund o --all --refund", id)
+		return
+	}
+
+	var flags string
 	shares := map[string]int64{}
 	for k, amount := range e.benefits {
 		if amount > 0 {
 			shares[keys[k]] = int64(amount)
-			lines = append(lines, &cofferv1.FactLine{BenefitKey: keys[k], AmountMinor: new(int64(amount))})
-			lineFlags += fmt.Sprintf(" --benefit %s=%d", keys[k], amount)
-			benefitFlags += fmt.Sprintf(" --benefit %s=%d", keys[k], amount)
+			flags += fmt.Sprintf(" --benefit %s=%d", keys[k], amount)
 		}
 	}
+	if e.goodwill > 0 {
+		id := goodwillID(e.refund)
+		call(p, p.orders.RefundOrder, &cofferv1.RefundOrderRequest{OrderId: orderID, RefundId: id, PaymentId: of, GoodwillMinor: int64(e.goodwill)},
+			"order refund o --refund", id, "--payment", of, "--goodwill", e.goodwill)
+	}
+	if len(shares) > 0 {
+		call(p, p.orders.RefundOrder, &cofferv1.RefundOrderRequest{OrderId: orderID, RefundId: id, PaymentId: of, AmountsMinor: shares},
+			"order refund o --refund", id, "--payment", of, flags)
+	}
+}
 
+func (p *product) payOut(id string, e event) {
+	of := paymentID(e.payment)
 	switch e.via {
 	case byFact:
-		f := &cofferv1.NewFact{Kind: cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, ReferenceId: id, PaymentId: of, Lines: lines}
-		p.submit(e, f, "--payment", of, lineFlags)
+		f := &cofferv1.NewFact{Kind: cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, ReferenceId: id, PaymentId: of}
+		p.submit(e, f, "--payment", of)
 
 	case byRegistration:
-		call(p, p.payments.RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: of, RefundId: id, AmountMinor: partOrAll(int64(e.amount)), Lines: lines},
-			"payment refund", of, "--refund", id, "--amount", e.amount, lineFlags)
+		call(p, p.payments.RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: of, RefundId: id, AmountMinor: e.stated()},
+			"payment refund", of, "--refund", id, "--amount", e.amount)
 		call(p, p.payments.ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: of, RefundId: id, Result: succeeded},
 			"payment report", of, "--refund", id, "--result succeeded")
 
 	default:
-		request := &cofferv1.RefundOrderRequest{
-			OrderId: orderID, RefundId: id, PaymentId: of, PaymentAmountMinor: e.stated(), AmountsMinor: shares, Everything: e.kind == refundsAll,
-		}
-		if e.line {
-			request.Lines = []*cofferv1.RefundLine{{LineId: "x", Quantity: 1}}
-		}
-		call(p, p.orders.RefundOrder, request, "order refund o --refund", id, when(of != "", "--payment", of), benefitFlags,
-			when(e.amount != 0, "--payment-amount", e.amount), when(e.line, "--item x=1"), when(e.kind == refundsAll, "--all"))
+		call(p, p.orders.RefundOrder, &cofferv1.RefundOrderRequest{OrderId: orderID, RefundId: id, PaymentId: of, PaymentAmountMinor: e.stated()},
+			"order refund o --refund", id, "--payment", of, "--payment-amount", e.amount)
 	}
 }
 
@@ -126,10 +168,6 @@ func (p *product) reverse(e event) {
 	case byFact:
 		f := &cofferv1.NewFact{Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_REVERSED, ReferenceId: id, PaymentId: of, Wallets: wallets}
 		p.submit(e, f, "--payment", of, walletsFlag)
-
-	case byRefund:
-		request := &cofferv1.RefundOrderRequest{OrderId: orderID, RefundId: id, PaymentId: of, Everything: true, KeepWallets: true}
-		call(p, p.orders.RefundOrder, request, "order refund o --all --keep-wallets --refund", id, "--payment", of)
 
 	case byRegistration: // ReversePayment under the same ID returns the benefits, and the money counts once
 		amount := cmp.Or(e.amount, e.rest)
@@ -152,9 +190,27 @@ func (p *product) undo(e event) {
 		call(p, p.orders.ReversePayment, &cofferv1.ReversePaymentRequest{OrderId: orderID, ReversalId: id, Undo: true},
 			"order reverse-payment o --undo --reversal", id)
 	default:
-		call(p, p.orders.RefundOrder, &cofferv1.RefundOrderRequest{OrderId: orderID, RefundId: id, Undo: true},
-			"order refund o --undo --refund", id)
+		p.undoRefund(id)
 	}
+
+	for payment, amount := range e.payouts {
+		if amount > 0 && payment != p1 {
+			p.undoRefund(payoutID(e.refund, payment))
+		}
+	}
+	if e.withGoods {
+		p.undoGoods(e.refund)
+	}
+}
+
+// undoGoods takes back what reportGoods has sent for refund n.
+func (p *product) undoGoods(n int) {
+	p.undoRefund(goodwillID(n))
+	p.undoRefund(goodsID(n))
+}
+
+func (p *product) undoRefund(id string) {
+	call(p, p.orders.RefundOrder, &cofferv1.RefundOrderRequest{OrderId: orderID, RefundId: id, Undo: true}, "order refund o --undo --refund", id)
 }
 
 // partOrAll returns the amount of a request, which is absent if 0 stands for all.

@@ -12,9 +12,9 @@ import (
 // cmd/coffer/internal/scripts runs the sample, so the commands that a fault prints are known to lead to the same order.
 func TestPrintsScripts(t *testing.T) {
 	t.Parallel()
-	s := &search{product: newProduct(t, world{quoted: [benefits]bool{coupon: true}})}
+	s := &search{product: newProduct(t, world{})}
 	events := []event{
-		checkCode, upTo(hold(12, 3, 3)), expire, pay(p1, 1, 7), accept, refundLine(p1, 1), refund(p1, 1, 0, 1), undo(2), cancel(p1, 1),
+		checkCode, upTo(hold(12, 3, 3)), expire, pay(p1, 1, 7), accept, refund(p1, 1, 2, 0), refund(p1, 1, 0, 1), undo(2), cancel(p1, 1),
 		undo(3), chargeback(p1, 0),
 	}
 

@@ -58,17 +58,17 @@ var scenarios = []scenario{
 		alphabet: []event{pay(p2, 2, 0), pay(p1, 1, 5), pay(p3, 1, 5), cancel(p1, 0), cancel(p2, 0), undo(1)},
 	},
 	{
-		name: "edits", depth: 3, world: world{quoted: [benefits]bool{true, true}},
+		name: "edits", depth: 3,
 		start: []event{hold(10, 2, 3), pay(p1, 1, 5), hold(16, 4, 4)},
 		alphabet: []event{
-			pay(p2, 2, 3), commit(p1, 2, 8), cancel(p1, 0), cancel(p2, 0), chargeback(p2, 0), undo(1), refundLine(p1, 1), release,
+			pay(p2, 2, 3), commit(p1, 2, 8), cancel(p1, 0), cancel(p2, 0), chargeback(p2, 0), undo(1), refund(p1, 1, 1, 1), release,
 		},
 	},
 	{
-		name: "refunds", depth: 3, world: world{quoted: [benefits]bool{coupon: true}},
+		name: "refunds", depth: 3,
 		start: []event{hold(10, 3, 2), pay(p1, 1, 5)},
 		alphabet: []event{
-			refund(p1, 1, 0, 0), refund(p1, 2, 0, 2), refundLine(p1, 2), refundLine(p1, 0), refundAll, undo(1), hold(12, 0, 3),
+			refund(p1, 1, 0, 0), refund(p1, 2, 0, 2), refund(p1, 2, 2, 0), refund(p1, 0, 2, 0), refundAll, undo(1), hold(12, 0, 3),
 			pay(p2, 2, 0), cancel(p1, 0),
 		},
 	},

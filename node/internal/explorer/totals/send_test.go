@@ -199,14 +199,6 @@ func (p *product) hold(e event) {
 			measure = "up-to"
 		}
 		flags += fmt.Sprintf(" --benefit %s,code=%s,type=%s,%s=%d", keys[k], b.GetCode(), typeNames[k], measure, amount)
-
-		if p.world.quoted[k] {
-			b.Quote = &cofferv1.Quote{Lines: []*cofferv1.QuoteLine{
-				{LineId: "x", Quantity: 1, AmountMinor: lineShare}, {LineId: "y", Quantity: 1, AmountMinor: int64(amount - lineShare)},
-			}}
-			p.print(fmt.Sprintf("quote %s.json x=%d y=%d", keys[k], lineShare, amount-lineShare))
-			flags += ",quote=" + keys[k] + ".json"
-		}
 	}
 
 	lines, lineFlags := pricedLines(e.cart)

@@ -9,16 +9,13 @@ type shop struct {
 	repairs []string
 }
 
-// returnAll names its payment, as a webhook does, so it waits if that payment is lost.
-var returnAll = event{kind: refundsAll, payment: p1}
-
 var shops = []shop{
 	{
 		scenario{
 			name: "one cart", depth: 2,
 			start: []event{hold(10, 2, 3)},
 			alphabet: []event{
-				pay(p1, 1, 5), release, expire, cancel(p1, 0), chargeback(p1, 0), refund(p1, 2, 1, 1), returnAll, undo(1),
+				pay(p1, 1, 5), release, expire, cancel(p1, 0), chargeback(p1, 0), refund(p1, 2, 1, 1), refundAll, undo(1),
 			},
 		},
 		[]string{"commit_order", "release_order", "reverse_payment", "refund_order"},
@@ -27,7 +24,7 @@ var shops = []shop{
 		scenario{
 			name: "no benefits", depth: 2,
 			start:    []event{hold(10, 0, 0)},
-			alphabet: []event{pay(p1, 1, 10), release, cancel(p1, 0), chargeback(p1, 0), refund(p1, 4, 0, 0), returnAll, undo(1)},
+			alphabet: []event{pay(p1, 1, 10), release, cancel(p1, 0), chargeback(p1, 0), refund(p1, 4, 0, 0), refundAll, undo(1)},
 		},
 		[]string{"commit_order", "reverse_payment", "refund_order"},
 	},
@@ -35,7 +32,7 @@ var shops = []shop{
 		scenario{
 			name: "changed cart", depth: 2,
 			start:    []event{hold(10, 2, 3), hold(9, 2, 0)},
-			alphabet: []event{pay(p1, 1, 5), pay(p1, 2, 7), release, chargeback(p1, 0), returnAll},
+			alphabet: []event{pay(p1, 1, 5), pay(p1, 2, 7), release, chargeback(p1, 0), refundAll},
 		},
 		[]string{"commit_order", "release_order"},
 	},
@@ -43,16 +40,16 @@ var shops = []shop{
 		scenario{
 			name: "no late commits", depth: 2, world: world{strict: true},
 			start:    []event{hold(10, 2, 3)},
-			alphabet: []event{pay(p1, 1, 5), expire, release, returnAll},
+			alphabet: []event{pay(p1, 1, 5), expire, release, refundAll},
 		},
 		[]string{"commit_order"},
 	},
 	{
 		scenario{
-			name: "returns and disputes", depth: 2, world: world{quoted: [benefits]bool{true, true}},
+			name: "returns and disputes", depth: 2,
 			start: []event{hold(12, 3, 3), pay(p1, 1, 6)},
 			alphabet: []event{
-				refundLine(p1, 2), refund(p1, 2, 0, 0), returnAll, chargeback(p1, 0), chargeback(p1, 2), undo(1), undo(2),
+				refund(p1, 2, 2, 0), refund(p1, 2, 0, 0), refundAll, chargeback(p1, 0), chargeback(p1, 2), undo(1), undo(2),
 			},
 		},
 		[]string{"commit_order", "refund_order"},
@@ -61,7 +58,7 @@ var shops = []shop{
 		scenario{
 			name: "exchange", depth: 2,
 			start:    []event{hold(10, 2, 3), pay(p1, 1, 5), refund(p1, 2, 1, 1), hold(10, 2, 3)},
-			alphabet: []event{pay(p2, 2, 2), release, expire, cancel(p2, 0), chargeback(p2, 0), refund(p2, 1, 1, 0), returnAll},
+			alphabet: []event{pay(p2, 2, 2), release, expire, cancel(p2, 0), chargeback(p2, 0), refund(p2, 1, 1, 0), refundAll},
 		},
 		[]string{"commit_order", "refund_order"},
 	},

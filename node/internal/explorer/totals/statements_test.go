@@ -97,8 +97,14 @@ func (s *lossSearch) checkOverlaps(end *position, rows []row) *fault {
 		s.importStatement(second)
 		s.importStatement(shifted(second, -1))
 	})
-	if at.seen.verdict != overpaid || at.seen.difference != second[0].amount {
-		return at.fault("a second charge", "want overpaid by %d", second[0].amount)
+
+	// Not every statement marks its reversals, so a credit of a refund's amount is that refund, which is then owed again.
+	charged := second[0].amount
+	isOverpaid := at.seen.verdict == overpaid && at.seen.difference == charged
+	likeRefund := end.books.has(func(r giveback) bool { return r.kind == refunds && r.payment == payment && r.amount == charged })
+	isOwed := likeRefund && at.seen.verdict == ship && at.seen.owed == charged
+	if !isOverpaid && !isOwed {
+		return at.fault("a second charge", "want overpaid by %d", charged)
 	}
 	return nil
 }
