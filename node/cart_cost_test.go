@@ -27,11 +27,11 @@ func (s *flashSale) taughtCart(n int) (cmds []ledger.Command) {
 	const due = 100
 	for revision := range int64(2) {
 		share := 10 + revision
-		quote := &ledger.Quote{Lines: []ledger.QuoteLine{{ID: "hat", Quantity: 1, Amount: share}}}
 		cart := &ledger.OrderCommand{Revision: uint64(revision + 1), Total: new(due + 2*share), Currency: "BRL", Benefits: []ledger.CartBenefit{
-			{Key: "coupon", Code: "WELCOME", Amount: share, Currency: "BRL", Quote: quote},
-			{Key: "credit", Budget: wallet, Wallet: true, Amount: share, Currency: "BRL", Quote: quote},
+			{Key: "coupon", Code: "WELCOME", Amount: share, Currency: "BRL"},
+			{Key: "credit", Budget: wallet, Wallet: true, Amount: share, Currency: "BRL"},
 		}}
+		cart.Lines = oneLine(*cart.Total)
 		customer := []ledger.Attribute{{Name: "customer", Value: id}}
 		cmds = append(cmds, ledger.Command{Op: ledger.OpHoldOrder, Key: key, Order: cart, TTL: ttl, Attributes: customer})
 	}
@@ -92,7 +92,7 @@ func TestCostOfATaughtCart(t *testing.T) {
 
 // Shoppers pause between their calls, so that no two calls share a batch, and no two changes of a wallet share a pass. The
 // counts include the same work as those of TestCostOfATaughtCart, and the check of the code. So they exceed those of a
-// cluster without a sink, whose carts have priced lines instead of quotes.
+// cluster without a sink.
 func TestCostOfACartAtAShoppersPace(t *testing.T) {
 	long.Test(t)
 	const carts, gap, pause = 1200, 10 * time.Millisecond, 12*time.Second + time.Millisecond
@@ -165,7 +165,7 @@ func TestRevisedCartKeepsOneRowByState(t *testing.T) {
 }
 
 func quotedRevision(order string, revision int, amount int64) ledger.Command {
-	cart := &ledger.OrderCommand{Revision: uint64(revision), Benefits: []ledger.CartBenefit{
+	cart := &ledger.OrderCommand{Revision: uint64(revision), Total: new(int64(100)), Lines: oneLine(100), Currency: "BRL", Benefits: []ledger.CartBenefit{
 		{Key: "credit", Budget: storetest.Budget("w0"), Wallet: true, Amount: 1, Currency: "BRL"},
 	}}
 	if amount > 0 {

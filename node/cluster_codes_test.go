@@ -30,7 +30,7 @@ func TestCodesAreForwarded(t *testing.T) {
 	for i := range orders {
 		order, attributes := fmt.Sprint("o", i), map[string]string{"customer": fmt.Sprint("c", i)}
 		cart := []*cofferv1.CartBenefit{{BenefitKey: "a", Code: "save20", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 1}, {BenefitKey: "b", Code: "save 30", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 1}}
-		if _, err := c.HoldOrder(t.Context(), &cofferv1.HoldOrderRequest{OrderId: order, Revision: 1, Currency: "BRL", Ttl: ttl, Attributes: attributes, Benefits: cart}); err != nil {
+		if _, err := c.HoldOrder(t.Context(), &cofferv1.HoldOrderRequest{OrderId: order, Revision: 1, TotalMinor: new(int64(100)), Currency: "BRL", Ttl: ttl, Attributes: attributes, Benefits: cart}); err != nil {
 			t.Fatal(err)
 		}
 		res, err := c.Execute(t.Context(), []*cofferv1.Command{{Command: &cofferv1.Command_Reserve{Reserve: &cofferv1.ReserveRequest{

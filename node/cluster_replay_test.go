@@ -53,13 +53,13 @@ func TestOneResponseIsTheFirst(t *testing.T) {
 			amount := int64(revision) * 100
 			race("the hold", func(c *client.Client) (*cofferv1.Order, error) {
 				return c.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
-					OrderId: order, Revision: revision, Currency: "BRL", Ttl: durationpb.New(time.Hour),
+					OrderId: order, Revision: revision, TotalMinor: new(3 * amount), Currency: "BRL", Ttl: durationpb.New(time.Hour),
 					Benefits: []*cofferv1.CartBenefit{{BenefitKey: "b", Budget: "B", AmountMinor: amount}, {BenefitKey: "c", Budget: "C", AmountMinor: amount}},
 				})
 			})
 			race("the commit", func(c *client.Client) (*cofferv1.Order, error) {
 				return c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{
-					OrderId: order, Revision: revision, PaymentId: fmt.Sprint(order, "-", revision), Paid: revision == 2,
+					OrderId: order, Revision: revision, PaymentId: fmt.Sprint(order, "-", revision), AmountMinor: new(int64(100)), Paid: revision == 2,
 				})
 			})
 		}

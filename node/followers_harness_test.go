@@ -134,12 +134,17 @@ func (s *flashSale) startNode(id string) {
 // settle waits for a change of the leader, and then for a pass of every follower.
 func (s *flashSale) settle() { time.Sleep(45 * time.Second) }
 
+// oneLine returns the lines of an order of one hat.
+func oneLine(price int64) []ledger.PricedLine {
+	return []ledger.PricedLine{{ID: "hat", Quantity: 1, Price: price}}
+}
+
 // sell runs n checkouts, each with the hot budget and a wallet. They write four entries each.
 func (s *flashSale) sell(n int) {
 	var holds, commits []ledger.Command
 	for range n {
 		key := ledger.OrderKey{Tenant: "t1", Order: fmt.Sprint("o", s.orders)}
-		cart := &ledger.OrderCommand{Revision: 1, Benefits: []ledger.CartBenefit{
+		cart := &ledger.OrderCommand{Revision: 1, Total: new(int64(100)), Lines: oneLine(100), Currency: "BRL", Benefits: []ledger.CartBenefit{
 			{Key: "coupon", Budget: storetest.Budget("sale"), Amount: 1, Currency: "BRL"},
 			{Key: "credit", Budget: storetest.Budget(fmt.Sprint("w", s.orders%s.wallets)), Amount: 1, Currency: "BRL", Wallet: true},
 		}}

@@ -197,10 +197,8 @@ func TestParkedMilestones(t *testing.T) {
 			return nil
 		})
 		_, stop := w.run(testConfig(), w.st.Outbox, "n1")
-		hold := ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: hook.Tenant, Order: "o"}, Order: &ledger.OrderCommand{}}
-		commit := hold
-		commit.Op = ledger.OpCommitOrder
-		w.apply(ledger.BucketID{Budget: budget}, hold, commit, ledger.Command{Op: hold.Op, Key: hold.Key, Order: &ledger.OrderCommand{Revision: 2}}, commit)
+		order := ledger.OrderKey{Tenant: hook.Tenant, Order: "o"}
+		w.apply(ledger.BucketID{Budget: budget}, append(purchase(order, 1), purchase(order, 2)...)...)
 		var keys []schema.ParkedKey
 		w.wait("the key to park", func() bool {
 			keys, _, _ = w.st.Outbox.ParkedKeys(ctx, hook, db.Page{})

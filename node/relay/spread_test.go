@@ -24,13 +24,23 @@ func (d *slowWebhook) Deliver(ctx context.Context, e *event.Event) error {
 	return d.driver.Deliver(ctx, e)
 }
 
+// purchase holds and pays a revision of an order, which adds a hat for 1.00.
+func purchase(key ledger.OrderKey, revision int64) []ledger.Command {
+	total := 100 * revision
+	cart := &ledger.OrderCommand{Revision: uint64(revision), Total: &total, Currency: "BRL", Lines: []ledger.PricedLine{{ID: "hat", Quantity: revision, Price: total}}}
+	payment := &ledger.OrderCommand{Revision: uint64(revision), Amount: new(int64(100))}
+	return []ledger.Command{
+		{Op: ledger.OpHoldOrder, Key: key, Order: cart},
+		{Op: ledger.OpCommitOrder, Key: key, ID: fmt.Sprint(key.Order, "-", revision), Order: payment},
+	}
+}
+
 // payTwice pays two revisions of each of n orders.
 func (w *world) payTwice(n int) {
 	var cmds []ledger.Command
 	for i := range 2 * n {
 		key := ledger.OrderKey{Tenant: hook.Tenant, Order: fmt.Sprint("o-", i/2)}
-		cart := &ledger.OrderCommand{Revision: uint64(1 + i%2)}
-		cmds = append(cmds, ledger.Command{Op: ledger.OpHoldOrder, Key: key, Order: cart}, ledger.Command{Op: ledger.OpCommitOrder, Key: key, Order: cart})
+		cmds = append(cmds, purchase(key, int64(1+i%2))...)
 	}
 
 	for batch := range slices.Chunk(cmds, 128) {

@@ -87,6 +87,7 @@ func holdCart(w string) ledger.Command {
 		{Key: "card", Budget: storetest.Budget(w), Amount: 5, Currency: "BRL", Wallet: true},
 		{Key: "coupon", Budget: storetest.Budget("hot"), Amount: 5, Currency: "BRL"},
 	}}
+	cart.Lines, cart.Total, cart.Currency = []ledger.PricedLine{{ID: "hat", Quantity: 1, Price: 100}}, new(int64(100)), "BRL"
 	return ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: "t1", Order: w}, Order: cart, TTL: time.Minute}
 }
 

@@ -16,7 +16,7 @@ import (
 func (m *mall) sell(from, to, wallets int) {
 	key := func(i int) ledger.OrderKey { return ledger.OrderKey{Tenant: "t1", Order: fmt.Sprint("o-", i)} }
 	m.each(from, to, func(i int) ledger.Command {
-		cart := &ledger.OrderCommand{Revision: 1, Total: new(int64(100)), Currency: "BRL", Benefits: []ledger.CartBenefit{
+		cart := &ledger.OrderCommand{Revision: 1, Total: new(int64(100)), Lines: oneLine(100), Currency: "BRL", Benefits: []ledger.CartBenefit{
 			{Key: "coupon", Budget: storetest.Budget("spring"), Amount: 10, Currency: "BRL"},
 			{Key: "credit", Budget: storetest.Budget(walletNumber(i * 97 % wallets)), Wallet: true, Amount: 1, Currency: "BRL"},
 		}}

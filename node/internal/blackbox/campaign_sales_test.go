@@ -105,7 +105,7 @@ func TestOrdersAndSalesReadAsMuchInALargeStore(t *testing.T) {
 	costs := func(from, to int) [3]int64 {
 		key := func(i int) ledger.OrderKey { return ledger.OrderKey{Tenant: "t1", Order: fmt.Sprintf("o-%06d", i)} }
 		d.each(from, to, func(i int) ledger.Command {
-			cart := &ledger.OrderCommand{Revision: 1, Total: new(int64(100)), Currency: "BRL"}
+			cart := &ledger.OrderCommand{Revision: 1, Total: new(int64(100)), Lines: oneLine(100), Currency: "BRL"}
 			if i%10 == 0 {
 				cart.Benefits = []ledger.CartBenefit{{Key: "coupon", Budget: storetest.Budget("spring"), Amount: 10, Currency: "BRL"}}
 			}

@@ -168,11 +168,12 @@ func TestEncryptedFilesHoldNoSecret(t *testing.T) {
 	expectSecrets("encrypted and compacted", options.Dir, nil)
 	snapshots := t.TempDir()
 	onDisk("encrypted", "a", func(w release, engine *embedded.Store) {
-		for _, finish := range []func(){
-			w.finishOrders, w.finishFacts, w.finishWork, w.finishEvents, w.finishPayments, w.finishCampaigns, w.finishCodes, w.finishCarts,
-		} {
-			finish()
-		}
+		w.finishOrders()
+		w.finishReservations(minorOf("0.3.0"))
+		w.finishWork()
+		w.finishEvents()
+		w.finishCampaigns()
+		w.finishCodes()
 		w.audit()
 		_, _, err := engine.Snapshot(ctx, snapshots, nil)
 		w.must(nil, err)
@@ -277,7 +278,7 @@ func TestEncryptionAddsNoRoundTrip(t *testing.T) {
 			func() { w.offerCode(&cofferv1.CreateCodeRequest{Budget: "SPRING", Code: "SAVE20"}) },
 			func() { w.must(campaign(w).claim("c", "k")) },
 			func() { w.must(w.client.HoldOrder(ctx, cartWithCodes(1, codeBenefit("coupon", "SAVE20", 5)))) },
-			func() { w.must(w.client.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o"})) },
+			func() { w.must(w.commitDue("o", "p")) },
 			func() { w.must(w.client.Enqueue(ctx, "mail", &cofferv1.NewJob{JobId: "j"})) },
 			func() { w.must(w.client.Lease(ctx, &cofferv1.LeaseRequest{Queue: "mail", Worker: "w"})) },
 		} {

@@ -51,7 +51,7 @@ func TestErasureReachesTheGuestOfACart(t *testing.T) {
 			known := cartWithCodes(2, &cofferv1.CartBenefit{BenefitKey: "coupon:B", Budget: "SPRING", AmountMinor: 1})
 			known.Attributes = anasAttributes()
 			w.must(w.client.HoldOrder(ctx, known))
-			w.must(w.client.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o"}))
+			w.must(w.commitDue("o", "p"))
 			w.must(nil, w.store.Privacy.KeepReason(ctx, &schema.Reason{Tenant: "t1", ID: "r", Text: marker + " road", Order: "o"}))
 
 			w.followIndex()

@@ -136,9 +136,11 @@ func (w shopOfAna) plantOrders() {
 		OrderId: "cart", RefundId: "r-0", AmountsMinor: map[string]int64{"coupon": 100},
 	}))
 	w.spend(anasReserve("rest", 4600))
-	cancelled := says(cofferv1.FactKind_FACT_KIND_REFUND_CANCELLED, "cart", "r-0")
-	cancelled.Lines = []*cofferv1.FactLine{{BenefitKey: "coupon"}} // so that its reason quotes the limit
-	w.submit(cancelled)
+	w.submit(says(cofferv1.FactKind_FACT_KIND_REFUND_CANCELLED, "cart", "r-0"))
+
+	unfit := says(paid, "paid", "p-0")
+	w.submit(unfit)
+	w.must(w.client.ResolveFact(ctx, unfit.GetSource(), unfit.GetEventId(), "confirmed by "+anasMail))
 }
 
 func (w shopOfAna) plantTheRest() {

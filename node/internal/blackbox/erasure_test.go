@@ -217,8 +217,8 @@ func (w shopOfAna) retryAndRefund() {
 	w.refused(lastError(w.client.Reserve(ctx, anasReserve("paid", 201))), ledger.IdempotencyConflict)
 	w.refused(lastError(w.client.Reserve(ctx, anasReserve("refused", 9000))), ledger.LimitReachedCode)
 
-	w.ok(w.client.Reverse(ctx, &cofferv1.ReverseRequest{OrderId: "cart", BenefitKey: "card", RefundId: "r-1", AmountMinor: 500}))
-	w.ok(w.client.Reinstate(ctx, &cofferv1.ReinstateRequest{OrderId: "cart", BenefitKey: "card", RefundId: "r-1"}))
+	w.must(w.client.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: "cart", RefundId: "r-1", AmountsMinor: map[string]int64{"card": 500}}))
+	w.must(w.client.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: "cart", RefundId: "r-1", Undo: true}))
 	w.must(w.client.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: "cart", RefundId: "r-2", Everything: true}))
 	w.ok(w.client.Refund(ctx, &cofferv1.RefundRequest{JobId: "job"}))
 	if card, credits := w.balances("card"), w.balances("acme"); card.GetAvailableMinor() != 500 || credits.GetAvailableMinor() != 30 {
@@ -355,7 +355,7 @@ func TestAttributeRetention(t *testing.T) {
 		if places := w.placesWith("ip-" + marker); len(places) > 0 {
 			t.Errorf("the address is still in %q", places)
 		}
-		if places := w.placesWith(strings.ToLower(anasMail)); fmt.Sprint(places) != "[F m]" {
+		if places := w.placesWith(strings.ToLower(anasMail)); fmt.Sprint(places) != "[C F m]" {
 			t.Errorf("the e-mail address is in %q, want it only in texts", places)
 		}
 		if w.books() != before || w.left("each", anasAttributes()) != left {

@@ -44,7 +44,7 @@ func newFinanceDesk(t *testing.T) financeDesk {
 // buy pays an order of 90.00 with a coupon of 9.00, 30.00 of the large card, and 51.00 in money.
 func (d financeDesk) buy() {
 	key := ledger.OrderKey{Tenant: "t1", Order: "o"}
-	cart := &ledger.OrderCommand{Revision: 1, Total: new(int64(9000)), Currency: "BRL", Benefits: []ledger.CartBenefit{
+	cart := &ledger.OrderCommand{Revision: 1, Total: new(int64(9000)), Lines: oneLine(9000), Currency: "BRL", Benefits: []ledger.CartBenefit{
 		{Key: "coupon", Budget: storetest.Budget("spring"), Amount: 900, Currency: "BRL"},
 		{Key: "gift", Budget: storetest.Budget("large"), Wallet: true, Amount: 3000, Currency: "BRL"},
 	}}

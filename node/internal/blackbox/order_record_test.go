@@ -196,7 +196,7 @@ func TestAbandonedCartIsDeleted(t *testing.T) {
 	d.pay(d.hold("paid", "ann"))
 	d.hold("renewed", "ann")
 	d.hold("refunded-early", "ann")
-	d.refund(&cofferv1.RefundOrderRequest{OrderId: "refunded-early", RefundId: "r", PaymentId: "p", Everything: true})
+	d.refund(&cofferv1.RefundOrderRequest{OrderId: "refunded-early", RefundId: "r", PaymentId: "p", PaymentAmountMinor: new(int64(100))})
 
 	d.archiveAfter(pastRetention / 2)
 	d.expect("a cart within its retention", d.found("gone-0"), "[gone-0]")

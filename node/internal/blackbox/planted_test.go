@@ -6,15 +6,15 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
-	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/scan"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 // planted describes a deliberately injected discrepancy.
@@ -32,9 +32,12 @@ type seeder struct {
 	// steps groups the orders' actions by position, so that all first steps run before all second steps.
 	steps [6]struct {
 		cmds []ledger.Command
-		do   []func()
+		// calls run concurrently, before the commands.
+		calls []func() error
 	}
 	want map[string]planted
+	// file is the shop's order file.
+	file []*cofferv1.OrderLine
 }
 
 // made runs operator commands before any approval rules exist.
@@ -66,158 +69,172 @@ func (s *seeder) plant(kind casefile.Kind, subject string, p planted) {
 	s.want[kind.String()+"/"+subject] = p
 }
 
-// command schedules a command on one benefit of an order.
-func (s *seeder) command(at int, op ledger.Op, order, benefit, id string, amount int64, more ...func(*ledger.Command)) {
-	c := ledger.Command{Op: op, Key: ledger.OrderKey{Tenant: "default", Order: order, Benefit: benefit}, ID: id, Amount: amount}
-	if op == ledger.OpReserve {
-		c.Budget, c.Currency, c.TTL = s.spring, "BRL", 2*time.Hour
-	}
-	for _, m := range more {
-		m(&c)
+// command schedules a command on an order.
+func (s *seeder) command(at int, op ledger.Op, order, id string, cart ledger.OrderCommand) {
+	c := ledger.Command{Op: op, Key: ledger.OrderKey{Tenant: "default", Order: order}, ID: id, Order: &cart}
+	if op == ledger.OpHoldOrder {
+		c.TTL = 2 * time.Hour
 	}
 	s.steps[at].cmds = append(s.steps[at].cmds, c)
 }
 
-// pays schedules a payment of 100.00 with the given results; 0 leaves it in progress.
-func (s *seeder) pays(at int, order, id string, results ...payment.Result) {
-	s.steps[at].do = append(s.steps[at].do, func() {
-		r := payment.Request{Tenant: "default", ID: id, Order: order, Amount: 10_000, Currency: "BRL", Channel: "acme"}.Normalize()
-		if _, err := s.store.Due.StartPayment(context.Background(), r); err != nil {
-			s.Fatal(storetest.Causes(err))
-		}
-		for _, result := range results {
-			s.reports(id, payment.Report{Result: result, Source: payment.ByCaller})
-		}
-	})
-}
-
-func (s *seeder) reports(id string, r payment.Report) {
-	if _, err := s.store.Due.ReportPayment(context.Background(), payments.Key{Tenant: "default", ID: id}, r); err != nil {
-		s.Fatal(storetest.Causes(err))
+// holds schedules a revision that leaves 100.00 to pay.
+func (s *seeder) holds(at int, order string, revision uint64, benefits ...ledger.CartBenefit) {
+	total := int64(usualDue)
+	for _, b := range benefits {
+		total += b.Amount
 	}
+	s.command(at, ledger.OpHoldOrder, order, "", ledger.OrderCommand{Revision: revision, Total: &total, Lines: oneLine(total), Currency: "BRL", Benefits: benefits})
 }
 
-// refunds schedules a payment refund that includes part of a benefit.
-func (s *seeder) refunds(at int, order, id string, amount int64) {
-	s.steps[at].do = append(s.steps[at].do, func() {
-		r := payment.Return{ID: "r-" + order, Amount: 100, Lines: []fact.Line{{Benefit: "a", Amount: amount}}}
-		if _, err := s.store.Due.RefundPayment(context.Background(), payments.Key{Tenant: "default", ID: id}, r); err != nil {
-			s.Fatal(storetest.Causes(err))
+func (s *seeder) coupon(key string, amount int64) ledger.CartBenefit {
+	return ledger.CartBenefit{Key: key, Budget: s.spring, Amount: amount, Currency: "BRL"}
+}
+
+// commits schedules the commit of an order's payment of 100.00.
+func (s *seeder) commits(at int, order string, revision uint64) {
+	s.command(at, ledger.OpCommitOrder, order, "p-"+order, ledger.OrderCommand{Revision: revision, Amount: new(int64(usualDue))})
+}
+
+// reserves schedules a reservation "r".
+func (s *seeder) reserves(at int, id string, amount int64) {
+	key := ledger.OrderKey{Tenant: "default", Order: id, Benefit: "r"}
+	s.steps[at].cmds = append(s.steps[at].cmds, ledger.Command{Op: ledger.OpReserve, Key: key, Budget: s.spring, Amount: amount, Currency: "BRL", TTL: 2 * time.Hour})
+}
+
+func (s *seeder) calls(at int, call func() error) {
+	s.steps[at].calls = append(s.steps[at].calls, call)
+}
+
+// pays schedules a payment of 100.00 for the current revision, with the given results. Without any, it stays in progress.
+func (s *seeder) pays(at int, order, id string, results ...cofferv1.PaymentResult) {
+	s.calls(at, func() error {
+		_, err := s.client.StartPayment(s.Context(), &cofferv1.StartPaymentRequest{
+			PaymentId: id, OrderId: order, Revision: s.orderOf(order).GetRevision(), AmountMinor: usualDue, Currency: "BRL", Channel: "acme",
+		})
+		if err != nil {
+			return err
 		}
-		s.reports(id, payment.Report{Refund: r.ID, Result: payment.ResultSucceeded, Source: payment.ByCaller})
+		return s.reports(id, results...)
 	})
+}
+
+func (s *seeder) reports(id string, results ...cofferv1.PaymentResult) error {
+	for _, result := range results {
+		if _, err := s.client.ReportPayment(s.Context(), &cofferv1.ReportPaymentRequest{PaymentId: id, Result: result}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lists adds an order to the order file.
+func (s *seeder) lists(order string, state cofferv1.OrderState, paid, refunded int64) {
+	s.file = append(s.file, &cofferv1.OrderLine{OrderId: order, State: state, Currency: "BRL", PaidMinor: &paid, RefundedMinor: &refunded})
 }
 
 // healthy lists consistent orders, some of which resemble discrepancies.
 var healthy = []func(s *seeder, o string, amount int64){
 	func(s *seeder, o string, amount int64) { // no external record mentions the order
-		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.command(2, ledger.OpCommit, o, "a", "", 0)
+		s.holds(0, o, 1, s.coupon("a", amount))
+		s.commits(2, o, 1)
 		s.ends(0, amount, 0)
 	},
 	func(s *seeder, o string, amount int64) {
-		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
-		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
+		s.holds(0, o, 1, s.coupon("a", amount))
+		s.pays(1, o, "p-"+o, succeeded)
+		s.lists(o, cofferv1.OrderState_ORDER_STATE_PAID, usualDue, 0)
 		s.ends(0, amount, 0)
 	},
 	func(s *seeder, o string, amount int64) { // two vouchers of the same amount
-		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.command(0, ledger.OpReserve, o, "b", "", amount)
-		s.command(2, ledger.OpCommit, o, "a", "", 0)
-		s.command(2, ledger.OpCommit, o, "b", "", 0)
+		s.holds(0, o, 1, s.coupon("a", amount), s.coupon("b", amount))
+		s.commits(2, o, 1)
 		s.ends(0, 2*amount, 0)
 	},
 	func(s *seeder, o string, amount int64) { // a voucher was taken out of the cart
-		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.command(1, ledger.OpRelease, o, "a", "", 0)
-		s.pays(2, o, "p-"+o, payment.ResultSucceeded)
+		s.holds(0, o, 1, s.coupon("a", amount))
+		s.holds(1, o, 2)
+		s.commits(2, o, 2)
 	},
 	func(s *seeder, o string, amount int64) { // the second payment succeeded
-		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.ResultFailed)
-		s.pays(2, o, "q-"+o, payment.ResultSucceeded)
-		s.command(3, ledger.OpCommit, o, "a", "q-"+o, 0)
+		s.holds(0, o, 1, s.coupon("a", amount))
+		s.pays(1, o, "p-"+o, failed)
+		s.holds(1, o, 2, s.coupon("a", amount))
+		s.pays(2, o, "q-"+o, succeeded)
 		s.ends(0, amount, 0)
 	},
 	func(s *seeder, o string, amount int64) { // the outcome is still unknown
-		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.ResultUnknown)
+		s.holds(0, o, 1, s.coupon("a", amount))
+		s.pays(1, o, "p-"+o, unknown)
 		s.ends(amount, 0, 0)
 	},
-	func(s *seeder, o string, amount int64) {
-		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
-		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
-		s.refunds(3, o, "p-"+o, amount)
-		s.command(4, ledger.OpReverse, o, "a", "r-"+o, amount)
+	func(s *seeder, o string, amount int64) { // returned and paid out
+		s.holds(0, o, 1, s.coupon("a", amount))
+		s.commits(1, o, 1)
+		s.command(2, ledger.OpRefundOrder, o, "r-"+o, ledger.OrderCommand{Refund: &ledger.RefundRequest{Everything: true}})
+		s.command(3, ledger.OpRefundOrder, o, "out-"+o, ledger.OrderCommand{Refund: &ledger.RefundRequest{Payment: "p-" + o, PaymentAmount: new(int64(usualDue))}})
+		s.lists(o, cofferv1.OrderState_ORDER_STATE_PAID, usualDue, usualDue)
 		s.ends(0, amount, amount)
+	},
+	func(s *seeder, o string, amount int64) { // a reservation is not compared with its line
+		s.reserves(0, o, amount)
+		s.lists(o, cofferv1.OrderState_ORDER_STATE_CANCELLED, 0, 0)
+		s.ends(amount, 0, 0)
 	},
 }
 
-// faultyOrders lists orders with one discrepancy each.
-var faultyOrders = map[casefile.Kind]func(s *seeder, o string, amount int64) (benefit string, stake int64){
-	casefile.PaidNotCommitted: func(s *seeder, o string, amount int64) (string, int64) {
-		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
+// faultyOrders lists orders with one discrepancy each. Each returns the key of the benefit that is at stake.
+var faultyOrders = map[casefile.Kind]func(s *seeder, o string, amount int64) (benefit string){
+	casefile.PaidNotCommitted: func(s *seeder, o string, amount int64) string {
+		s.holds(0, o, 1, s.coupon("a", amount))
+		s.lists(o, cofferv1.OrderState_ORDER_STATE_PAID, usualDue, 0)
 		s.ends(0, amount, 0)
-		return "a", amount
+		return "a"
 	},
-	casefile.CommittedNotPaid: func(s *seeder, o string, amount int64) (string, int64) {
-		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.ResultFailed)
-		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
+	casefile.CommittedNotPaid: func(s *seeder, o string, amount int64) string {
+		s.holds(0, o, 1, s.coupon("a", amount))
+		s.pays(1, o, "p-"+o)
+		s.commits(1, o, 1)
+		s.calls(2, func() error { return s.reports("p-"+o, failed) })
 		s.ends(0, amount, amount)
-		return "a", amount
+		return "a"
 	},
-	casefile.HeldTwice: func(s *seeder, o string, amount int64) (string, int64) {
-		quote := func(c *ledger.Command) {
-			c.Quote = &ledger.Quote{ID: "q-" + o, Lines: []ledger.QuoteLine{{ID: "hat", Quantity: 1, Amount: amount}}}
-		}
-		s.command(0, ledger.OpReserve, o, "a", "", amount, quote)
-		s.command(1, ledger.OpReserve, o, "b", "", amount, quote)
-		s.command(2, ledger.OpCommit, o, "a", "", 0)
-		s.command(2, ledger.OpCommit, o, "b", "", 0)
+	casefile.HeldTwice: func(s *seeder, o string, amount int64) string {
+		a, b := s.coupon("a", amount), s.coupon("b", amount)
+		a.Quote, b.Quote = &ledger.Quote{ID: "q-" + o}, &ledger.Quote{ID: "q-" + o}
+		s.holds(0, o, 1, a, b)
+		s.commits(2, o, 1)
 		s.ends(0, 2*amount, amount)
-		return "b", amount
+		return "b"
 	},
-	casefile.OrphanHold: func(s *seeder, o string, amount int64) (string, int64) {
-		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.ResultFailed)
-		return "a", amount
+	casefile.OrphanHold: func(s *seeder, o string, amount int64) string {
+		s.holds(0, o, 1, s.coupon("a", amount))
+		s.lists(o, cofferv1.OrderState_ORDER_STATE_CANCELLED, 0, 0)
+		return "a"
 	},
-	casefile.RefundNotReversed: func(s *seeder, o string, amount int64) (string, int64) {
-		const booked, kept = 3, 7
-		s.command(0, ledger.OpReserve, o, "a", "", booked+amount+kept)
-		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
-		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
-
-		// The shop has booked too little under the refund's ID, so its fact will never return the rest.
-		s.refunds(3, o, "p-"+o, booked+amount)
-		s.command(4, ledger.OpReverse, o, "a", "r-"+o, booked)
-		s.ends(0, booked+amount+kept, booked+amount)
-		return "a", amount
+	casefile.RefundNotReversed: func(s *seeder, o string, amount int64) string {
+		s.holds(0, o, 1, s.coupon("a", amount))
+		s.commits(2, o, 1)
+		s.lists(o, cofferv1.OrderState_ORDER_STATE_PAID, usualDue, usualDue)
+		s.ends(0, amount, amount)
+		return "a"
 	},
-	casefile.ReversedNotRefunded: func(s *seeder, o string, amount int64) (string, int64) {
-		s.command(0, ledger.OpReserve, o, "a", "", amount+7)
-		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
-		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
-		s.command(3, ledger.OpReverse, o, "a", "r-"+o, amount)
-		s.ends(0, amount+7, 0)
-		return "a", amount
+	casefile.ForeignReservation: func(s *seeder, o string, amount int64) string {
+		s.holds(0, o, 1)
+		s.commits(1, o, 1)
+		s.reserves(2, o, amount)
+		return "r"
 	},
 }
 
 // faultyPayments lists payments with one discrepancy each, detected by the payment service itself.
 var faultyPayments = map[casefile.Kind]func(s *seeder, o string){
-	casefile.PaidAfterAll: func(s *seeder, o string) { s.pays(1, o, "p-"+o, payment.ResultFailed, payment.ResultSucceeded) },
-	casefile.StateDiffers: func(s *seeder, o string) { s.pays(1, o, "p-"+o, payment.ResultSucceeded, payment.ResultFailed) },
+	casefile.PaidAfterAll: func(s *seeder, o string) { s.pays(1, o, "p-"+o, failed, succeeded) },
+	casefile.StateDiffers: func(s *seeder, o string) { s.pays(1, o, "p-"+o, succeeded, failed) },
 	casefile.MissingThere: func(s *seeder, o string) {
-		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
-		s.steps[2].do = append(s.steps[2].do, func() {
-			if _, err := s.store.Due.MarkPaymentMissing(context.Background(), payments.Key{Tenant: "default", ID: "p-" + o}); err != nil {
-				s.Fatal(storetest.Causes(err))
-			}
+		s.pays(1, o, "p-"+o, succeeded)
+		s.calls(2, func() error {
+			return lastError(s.store.Due.MarkPaymentMissing(s.Context(), payments.Key{Tenant: "default", ID: "p-" + o}))
 		})
 	},
 }
@@ -226,9 +243,13 @@ var faultyPayments = map[casefile.Kind]func(s *seeder, o string){
 func (s *seeder) seed() {
 	s.Helper()
 	for i := range s.steps {
-		for _, do := range s.steps[i].do {
-			do()
+		var calls errgroup.Group
+		calls.SetLimit(16)
+		for _, call := range s.steps[i].calls {
+			calls.Go(call)
 		}
+		s.succeeds(nil, calls.Wait())
+
 		for part := range slices.Chunk(s.steps[i].cmds, 1000) {
 			s.made(part...)
 		}
@@ -283,7 +304,8 @@ func (s *seeder) corrupt(n int) {
 	}
 }
 
-// plantAll injects discrepancies of all kinds among a hundred times as many orders, and waits out the grace period.
+// plantAll injects discrepancies of all kinds among a hundred times as many orders, waits out the grace period,
+// and sends the order file.
 func (s *seeder) plantAll(differences int) {
 	s.Helper()
 	s.spring = s.funded("spring", 4, 1<<40)
@@ -294,8 +316,8 @@ func (s *seeder) plantAll(differences int) {
 	for i := range differences / kinds {
 		for kind, sow := range faultyOrders {
 			o := fmt.Sprint(kind, i)
-			benefit, stake := sow(s, o, int64(i+1))
-			s.plant(kind, o+"/"+benefit, planted{o, "spring", stake})
+			amount := int64(i + 1)
+			s.plant(kind, o+"/"+sow(s, o, amount), planted{o, "spring", amount})
 		}
 		for kind, sow := range faultyPayments {
 			o := fmt.Sprint(kind, i)
@@ -306,4 +328,8 @@ func (s *seeder) plantAll(differences int) {
 	s.seed()
 	s.corrupt(differences - len(s.want))
 	s.store.Clock.Advance(scan.DefaultReconcileConfig().Grace)
+
+	for lines := range slices.Chunk(s.file, 64) {
+		s.succeeds(s.client.Reconcile(s.Context(), &cofferv1.ReconcileRequest{Orders: lines}))
+	}
 }

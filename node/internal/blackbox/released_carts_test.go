@@ -62,6 +62,7 @@ func (w release) holdStory(order string, revision uint64, coupon, card int64) er
 	if card > 0 {
 		req.Benefits = append(req.Benefits, cardBenefit("card", storyCard, card))
 	}
+	req.TotalMinor = totalWith(req.GetBenefits()...)
 	req.OrderId, req.Attributes["customer"], req.Ttl = order, order, durationpb.New(48*time.Hour)
 	return lastError(w.client.HoldOrder(w.Context(), req))
 }
@@ -72,7 +73,7 @@ func (w release) storyOfCarts() {
 	w.must(nil, w.holdStory("cart-held", 2, 100, 10))
 
 	w.must(nil, w.holdStory("cart-paid", 1, 200, 0))
-	w.must(w.client.CommitOrder(w.Context(), &cofferv1.CommitOrderRequest{OrderId: "cart-paid", PaymentId: "first"}))
+	w.must(w.commitDue("cart-paid", "first"))
 	w.must(nil, w.holdStory("cart-paid", 2, 200, 20))
 
 	w.must(nil, w.holdStory("cart-paying", 1, 400, 40))
@@ -84,7 +85,7 @@ func (w release) storyOfCarts() {
 	// The node stops after it has recorded a change, and before it has run the steps.
 	w.store.Must(ledger.Command{
 		Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: "t1", Order: "cart-changing"}, TTL: 48 * time.Hour,
-		Order: &ledger.OrderCommand{Revision: 1, Benefits: []ledger.CartBenefit{
+		Order: &ledger.OrderCommand{Revision: 1, Total: new(int64(2000)), Lines: oneLine(2000), Currency: "BRL", Benefits: []ledger.CartBenefit{
 			{Key: "coupon", Budget: storetest.Budget("SHOP"), Amount: 1600, Currency: "BRL"},
 			{Key: "shipping", Budget: storetest.Budget(w.budget("SHIP", 1, 1000, nil)), Amount: 7, Currency: "BRL"},
 		}},
@@ -94,23 +95,15 @@ func (w release) storyOfCarts() {
 }
 
 func (w release) finishCarts() {
-	commitOrder := func(order, payment string) *cofferv1.Order {
-		w.Helper()
-		o, err := w.client.CommitOrder(w.Context(), &cofferv1.CommitOrderRequest{OrderId: order, PaymentId: payment})
-		w.must(nil, err)
-		return o
-	}
 	w.expect("SHOP", 10000, 6900, 2900, 200, 0) // a pass has completed the change
 	w.refused(w.holdStory("cart-refused", 1, 20000, 0), ledger.InsufficientBudget)
 	w.refused(w.holdStory("cart-held", 1, 50, 0), ledger.StaleRevision)
-	if again := commitOrder("cart-paid", "first"); !again.GetReplayed() {
-		w.Errorf("a repeated commit is not recognized: %v", again)
-	}
+	pricedOrder{w, "cart-paid"}.wantReplay(answered(w.client.CommitOrder(w.Context(), &cofferv1.CommitOrderRequest{OrderId: "cart-paid", PaymentId: "first"}))(w.world))
 	w.expect("card", 5000, 4850, 150, 0, 0)
 
-	commitOrder("cart-held", "")
-	commitOrder("cart-paid", "second")
-	commitOrder("cart-changing", "")
+	for _, order := range []string{"cart-held", "cart-paid", "cart-changing"} {
+		w.must(w.commitDue(order, "for-"+order))
+	}
 	w.report("cart-paying", "", succeeded)
 	w.report("cart-waiting", "", failed)
 	w.expect("SHOP", 10000, 7700, 0, 2300, 0)

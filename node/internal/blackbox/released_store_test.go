@@ -32,58 +32,66 @@ func TestReleasedStoresContinue(t *testing.T) {
 					long.Test(t)
 				}
 				t.Parallel()
-				w, minor := openReleased(t, version), minorOf(version)
-				w.audit()
-				if raise {
-					w.raiseAndBuildSums()
-				}
-				w.finishOrders()
-				w.finishFacts()
-				w.finishWork()
-				w.finishEvents()
-				if minor >= 2 {
-					w.finishPayments()
-					w.finishCampaigns()
-				}
-				if minor >= 6 {
-					w.finishTotals()
-					w.finishVoids()
-				}
-				if minor >= 8 {
-					w.finishCheckouts()
-					w.finishPacks()
-				}
-				if minor >= 9 {
-					w.finishPromotions()
-					w.finishModelCalls()
-				}
-				if minor >= 10 {
-					w.finishWriteOffs()
-					w.finishCards()
-					w.finishCodeLogs()
-					w.finishRenewals()
-				}
-				if minor >= 7 {
-					w.finishLines()
-					w.finishPrices()
-				}
-				if minor >= 3 {
-					w.finishCodes()
-					w.finishCarts()
-					w.finishPlans()
-				}
-				w.audit()
-
-				w.store.Clock.Advance(48 * time.Hour) // past the story's wrong clock
-				if raise {
-					w.wantSums()
-				}
-				if minor >= 8 {
-					w.wantCheckoutSales()
-					w.wantPackRevenue()
-				}
+				openReleased(t, version).finishStory(minorOf(version), raise)
 			})
 		}
+	}
+}
+
+// finishStory continues the parts of the story that release 0.minor had.
+func (w release) finishStory(minor int, raise bool) {
+	w.audit()
+	if raise {
+		w.raiseAndBuildSums()
+	}
+	w.finishOrders()
+	if minor < firstMinorWithOnlyLines {
+		w.finishReservations(minor)
+	} else {
+		w.finishFacts()
+		w.finishPayments()
+		w.finishTotals()
+		w.finishCarts()
+	}
+	w.finishWork()
+	w.finishEvents()
+	if minor >= 2 {
+		w.finishCampaigns()
+	}
+	if minor >= 6 {
+		w.finishVoids()
+	}
+	if minor >= 8 {
+		w.finishCheckouts()
+		w.finishPacks()
+	}
+	if minor >= 9 {
+		w.finishPromotions()
+		w.finishModelCalls()
+	}
+	if minor >= 10 {
+		w.finishWriteOffs()
+		w.finishCards()
+		w.finishCodeLogs()
+		w.finishRenewals()
+	}
+	if minor >= 7 {
+		w.finishLines()
+		w.finishPrices()
+	}
+	if minor >= 3 {
+		w.finishCodes()
+		w.finishPlans()
+	}
+	w.audit()
+
+	w.store.Clock.Advance(48 * time.Hour) // past the story's wrong clock
+	if raise {
+		w.wantSums()
+	}
+	if minor >= 8 {
+		w.wantCheckoutSales()
+		w.wantPackRevenue()
 	}
 }
 
@@ -183,14 +191,19 @@ func (w release) finishFacts() {
 	w.expect("FACTS", 10000, 9700, 300, 0, 0)
 	w.pass(time.Minute) // applies the fact that was only stored
 	w.expect("FACTS", 10000, 9700, 200, 100, 0)
-	w.submit(says(paid, "refund-first", "p-1"))
-	w.expect("FACTS", 10000, 9750, 0, 300, 50)
-	w.ok(w.client.Reserve(w.Context(), reserve("FACTS", "paid-first", 400)))
+	w.submit(saysPaid("refund-first", "p-1"))
+	w.expect("FACTS", 10000, 9900, 0, 300, 200)
+	w.holdMugs("FACTS", "paid-first", 400)
 	w.pass(time.Minute)
-	w.expect("FACTS", 10000, 9350, 0, 700, 50)
-	for _, f := range []*cofferv1.NewFact{says(paid, "stored", "p-1"), says(refunded, "refund-first", "r-1"), says(paid, "paid-first", "p-1")} {
-		if got := w.fact(f); got.GetState() != cofferv1.FactState_FACT_STATE_APPLIED {
-			w.Errorf("fact %s is %s: %s", f.GetEventId(), got.GetState(), got.GetReason())
+	w.expect("FACTS", 10000, 9500, 0, 700, 200)
+	w.wantFacts(cofferv1.FactState_FACT_STATE_APPLIED, saysPaid("stored", "p-1"), saysReversed("refund-first", "p-1", "r-1"), saysPaid("paid-first", "p-1"))
+}
+
+func (w release) wantFacts(want cofferv1.FactState, facts ...*cofferv1.NewFact) {
+	w.Helper()
+	for _, f := range facts {
+		if got := w.fact(f); got.GetState() != want {
+			w.Errorf("fact %s is %s, want %s: %s", f.GetEventId(), got.GetState(), want, got.GetReason())
 		}
 	}
 }
@@ -244,7 +257,9 @@ func (w release) finishPayments() {
 	w.report("unknown", "", succeeded)
 	w.report("lost", "", failed)
 	w.report("settled", "r-1", succeeded)
-	w.expect("PAY", 10000, 7600, 0, 2700, 300)
+	w.returnMugs("settled", "mugs", 2)
+	w.expect("PAY", 10000, 7620, 0, 2700, 320)
+	pricedOrder{w, "settled"}.shows("SHIP, total 9280, due 0")
 }
 
 // finishCampaigns continues with limits, approvals, sagas, regions and the archive.

@@ -13,12 +13,14 @@ import (
 	"github.com/rs/zerolog"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/report"
@@ -53,7 +55,7 @@ const rowKinds = `A B C D E E1 F F0 F1 G0 G1 G2 G3 H0 H1 I J J0 K L M N O P Q0 Q
 // the result as that release's store. The 0.1.0 store has only that release's features: orders, facts, work, events
 // and nodes. The 0.2.0 store lacks codes, plans and carts. Totals and voids begin with 0.6.0, priced lines and
 // credits with 0.7.0, checkouts and packs with 0.8.0, promotions and model calls with 0.9.0, and write-offs, cards, the
-// logs of codes and renewals with 0.10.0.
+// logs of codes and renewals with 0.10.0. Up to that release, the facts, payments, totals and carts have no lines.
 func TestReleasedStory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -102,10 +104,16 @@ func TestReleasedStory(t *testing.T) {
 	if len(missing) > 0 {
 		t.Fatalf("the story leaves no rows of the kinds %v", missing)
 	}
+	w.must(nil, os.WriteFile(filepath.Join(dir, "rows.txt"), w.formatRows(rows), 0o600))
 	if version := os.Getenv("COFFER_TEST_SNAPSHOT"); version != "" {
-		w.must(nil, os.WriteFile(filepath.Join(dir, "rows.txt"), w.formatRows(rows), 0o600))
 		w.must(nil, os.CopyFS(filepath.Join(releasedStores, version), os.DirFS(dir))) // CopyFS never overwrites
 	}
+
+	t.Run("continues", func(t *testing.T) {
+		long.Test(t)
+		testengine.OnlyEmbedded(t, "the rows have the stamps of that engine")
+		storyWorldAt(t, loadRows(t, dir), dir, storetest.Start.Add(storyEnd+time.Second)).finishStory(schema.MaxFormat, false)
+	})
 }
 
 func storyEngine(t *testing.T) kv.Store {
@@ -255,6 +263,7 @@ func (w release) storyOfCampaigns() {
 // storyOfScanners writes the rows of the scanners that follow the ledger.
 func (w release) storyOfScanners() {
 	ctx := w.Context()
+	w.holdMugs(w.budget("FILE", 1, 1000, nil), "orphan", 10)
 	w.store.Clock.Advance(5 * time.Second)
 	w.followLedger()
 	integrity, err := scan.NewIntegrity(scan.DefaultIntegrityConfig(), w.store.Auditor(), w.store.Reconciler, w.exec, zerolog.Nop())
@@ -266,7 +275,7 @@ func (w release) storyOfScanners() {
 		w.must(nil, w.store.Reconciler.Done(ctx, &part))
 	}
 	w.must(w.client.Reconcile(ctx, &cofferv1.ReconcileRequest{
-		Grace: durationpb.New(0), Orders: []*cofferv1.OrderLine{{OrderId: "first", State: cofferv1.OrderState_ORDER_STATE_CANCELLED}},
+		Grace: durationpb.New(0), Orders: []*cofferv1.OrderLine{{OrderId: "orphan", State: cofferv1.OrderState_ORDER_STATE_CANCELLED}},
 	}))
 	w.must(nil, w.store.Calls.Add(ctx, []schema.Calls{{
 		CallKey: schema.CallKey{OrderKey: ledger.OrderKey{Tenant: "t1", Order: "held", Benefit: "coupon:A"}, Attempt: 1, Op: ledger.OpReserve},
@@ -347,39 +356,30 @@ func (w release) storyOfPayments() {
 	w.budget("PAY", 1, 10000, nil)
 	w.must(w.client.SetChannel(ctx, &cofferv1.Channel{Channel: "acme", Statements: true}))
 	for i, order := range []string{"pending", "unknown", "lost", "unapplied", "settled"} {
-		w.ok(w.client.Reserve(ctx, reserve("PAY", order, 100<<i)))
+		w.holdMugs("PAY", order, 100<<i)
 		w.pay(order, order)
 	}
 	for _, id := range []string{"unknown", "lost", "settled"} {
 		w.report(id, "", unknown)
 	}
 	w.report("settled", "", succeeded)
-	w.must(w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "settled", RefundId: "r-1", AmountMinor: new(int64(2000)), Lines: []*cofferv1.FactLine{line(300)}}))
+	w.must(w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "settled", RefundId: "r-1", AmountMinor: new(int64(2000))}))
 	w.must(w.client.CloseStatement(ctx, &cofferv1.Statement{Channel: "acme", StatementId: "s-1", Name: "march-1.csv", FromDate: "2026-03-01", ToDate: "2026-03-01"}))
-
-	// The customer changes the cart in the documented way, and then pays.
-	w.budget("CART", 1, 10000, &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM})
-	ship, second := reserve("CART", "cart", 500), reserve("CART", "cart", 800)
-	ship.BenefitKey, second.Attempt = "ship", 2
-	w.ok(w.client.Reserve(ctx, ship))
-	w.ok(w.client.Reserve(ctx, reserve("CART", "cart", 1000)))
-	w.ok(w.client.Release(ctx, &cofferv1.ReleaseRequest{OrderId: "cart", BenefitKey: "coupon:A"}))
-	w.ok(w.client.Reserve(ctx, second))
-	w.pay("cart", "cart")
 
 	// The node stops after it has stored the success, and before it has applied the fact.
 	w.must(w.store.Due.ReportPayment(ctx, payments.Key{Tenant: "t1", ID: "unapplied"}, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}))
 	w.expect("PAY", 10000, 6900, 1500, 1600, 0)
 }
 
-// storyOfFacts leaves a refund that came before its payment, a payment that came before its reserve, and a fact that was stored
+// storyOfFacts leaves a reversal that came before its payment, a payment that came before its order, and a fact that was stored
 // just before the node stopped.
 func (w release) storyOfFacts() {
 	w.budget("FACTS", 1, 10000, nil)
-	w.ok(w.client.Reserve(w.Context(), reserve("FACTS", "stored", 100)))
-	w.ok(w.client.Reserve(w.Context(), reserve("FACTS", "refund-first", 200)))
-	w.submit(says(refunded, "refund-first", "r-1", line(50)), says(paid, "paid-first", "p-1", line(400)))
+	w.holdMugs("FACTS", "stored", 100)
+	w.holdMugs("FACTS", "refund-first", 200)
+	w.submit(saysReversed("refund-first", "p-1", "r-1"), saysPaid("paid-first", "p-1"))
 	stored := fact.Fact{ID: fact.ID{Tenant: "t1", Source: "shop", Event: says(paid, "stored", "p-1").GetEventId()}, Kind: fact.PaymentSucceeded, Order: "stored", Ref: "p-1"}
+	stored.Revision, stored.Amount, stored.Currency = 1, new(int64(usualDue)), "BRL"
 	w.must(w.store.Due.SubmitFacts(w.Context(), []fact.Fact{stored.Normalize()}, fact.DefaultSchedule()))
 }
 

@@ -63,16 +63,21 @@ var pricedHistories = []struct {
 		saved: "SHIP, total 60, due 0",
 		after: func(o pricedOrder) {
 			o.wantReplay(o.refundPart())
-			o.must(o.client.RefundOrder(o.Context(), &cofferv1.RefundOrderRequest{OrderId: o.id, RefundId: "r-1", Undo: true}))
+			for _, id := range []string{"r-1", "goodwill"} {
+				o.must(o.client.RefundOrder(o.Context(), &cofferv1.RefundOrderRequest{OrderId: o.id, RefundId: id, Undo: true}))
+			}
 		},
 		final: "SHIP, total 100, due 0",
 	},
 	{
 		name:   "total-refund-first",
-		before: func(o pricedOrder) { o.refundPart() },
+		before: func(o pricedOrder) { o.refundShares() },
 		saved:  "UNPAID, total 100, due 40",
-		after:  func(o pricedOrder) { o.commit("p-1", 40) },
-		final:  "SHIP, total 60, due 0",
+		after: func(o pricedOrder) {
+			o.commit("p-1", 40)
+			o.refundPart()
+		},
+		final: "SHIP, total 60, due 0",
 	},
 	{
 		name: "total-registered",
@@ -190,8 +195,15 @@ func (o pricedOrder) commit(payment string, amount int64) *cofferv1.Order {
 	return res
 }
 
-// refundPart returns 40 % of each benefit and of the first payment.
+// refundPart takes 40 % off the order. Money alone would be a payout, so it needs its goodwill.
 func (o pricedOrder) refundPart() *cofferv1.Order {
+	o.Helper()
+	o.must(o.client.RefundOrder(o.Context(), &cofferv1.RefundOrderRequest{OrderId: o.id, RefundId: "goodwill", GoodwillMinor: 16}))
+	return o.refundShares()
+}
+
+// refundShares returns 40 % of each benefit and of the first payment.
+func (o pricedOrder) refundShares() *cofferv1.Order {
 	o.Helper()
 	res, err := o.client.RefundOrder(o.Context(), &cofferv1.RefundOrderRequest{
 		OrderId: o.id, RefundId: "r-1", AmountsMinor: map[string]int64{"coupon": 4, "gift": 20},

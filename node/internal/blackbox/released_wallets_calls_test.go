@@ -70,6 +70,8 @@ type storyWallet struct {
 	allBought bool
 	// refundsExpired is set if that release let a refund to an ended card expire at once.
 	refundsExpired bool
+	// hasReservations is set if that release held its orders without lines.
+	hasReservations bool
 }
 
 // storyGrant holds the optional terms of a grant.
@@ -232,11 +234,21 @@ func (w storyWallet) holdOrder(order string, revision uint64, amount int64) {
 func (w storyWallet) buy(order string, revision uint64, amount int64) {
 	w.Helper()
 	w.holdOrder(order, revision, amount)
-	w.accepted(w.client.CommitOrder(w.Context(), &cofferv1.CommitOrderRequest{OrderId: w.id(order), Revision: revision}))
+	w.commitOrder(order)
+}
+
+func (w storyWallet) commitOrder(order string) {
+	w.Helper()
+	w.accepted(w.commitDue(w.id(order), w.id(order)))
 }
 
 func (w storyWallet) refundOrder(order, refund string, amount int64) {
 	w.Helper()
+	if w.hasReservations {
+		w.accepted(w.client.Reverse(w.Context(), &cofferv1.ReverseRequest{OrderId: w.id(order), BenefitKey: "card", RefundId: refund, AmountMinor: amount}))
+		return
+	}
+
 	w.accepted(w.client.RefundOrder(w.Context(), &cofferv1.RefundOrderRequest{
 		OrderId: w.id(order), RefundId: refund, AmountsMinor: map[string]int64{"card": amount},
 	}))

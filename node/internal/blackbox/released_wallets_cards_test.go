@@ -14,9 +14,9 @@ var cardHistories = []walletHistory{
 			w.holdOrder("b", 1, 5)
 		},
 		later: func(w storyWallet) {
-			w.buy("b", 2, 8)
-			w.shows("52, 2 until 07-01, 50 until 08-01")
-			w.refundOrder("b", "r-1", 8)
+			w.commitOrder("b")
+			w.shows("55, 5 until 07-01, 50 until 08-01")
+			w.refundOrder("b", "r-1", 5)
 			w.undo("a", "r-1")
 			w.shows("30, 30 until 08-01")
 			w.refundOrder("a", "r-2", 120)

@@ -97,15 +97,16 @@ func (w release) finishWallets(version string) {
 	histories := historiesOf(version)
 	_, isEarly := earlyHistories[version]
 	refundsExpired := version != "" && minorOf(version) < 10
+	hasReservations := version != "" && minorOf(version) < firstMinorWithOnlyLines
 
 	for _, h := range histories {
-		h.later(storyWallet{w, h.name, isEarly, refundsExpired})
+		h.later(storyWallet{w, h.name, isEarly, refundsExpired, hasReservations})
 	}
 	w.audit()
 
 	w.passTo("06-15")
 	for _, h := range histories {
-		storyWallet{w, h.name, isEarly, refundsExpired}.shows(h.inJune)
+		storyWallet{w, h.name, isEarly, refundsExpired, hasReservations}.shows(h.inJune)
 	}
 
 	if open := w.openCases(); len(open) > 0 {

@@ -50,7 +50,7 @@ func TestSavedSagasFinishOrdersWithoutLines(t *testing.T) {
 	}
 
 	w.expect("SAGAS", 1000, 970, 0, 40, 10)
-	pricedOrder{w, "totalled"}.shows("SHIP, total 100, due 0")
+	pricedOrder{w, "totalled"}.shows("UNSPECIFIED, total 100, due 0")
 	w.audit()
 }
 

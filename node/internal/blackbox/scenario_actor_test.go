@@ -51,59 +51,53 @@ func TestCartStepsNameTheirActor(t *testing.T) {
 		d.Tokens = func() *access.Set { return o.known }
 	})
 	o.client = o.as("ops")
-	hold := &cofferv1.HoldOrderRequest{OrderId: "o-1", Revision: 1, Ttl: durationpb.New(time.Minute)}
+	hold := &cofferv1.HoldOrderRequest{OrderId: "o-1", Revision: 1, TotalMinor: new(int64(20)), Currency: "BRL", Ttl: durationpb.New(time.Minute)}
 	for _, budget := range []string{"a", "b"} {
 		o.budget(budget, 1, 1000, nil)
 		hold.Benefits = append(hold.Benefits, &cofferv1.CartBenefit{BenefitKey: budget, Budget: budget, AmountMinor: 10, Currency: "BRL"})
 	}
 	o.check(o.as("shop").HoldOrder(ctx, hold))
-	o.check(o.as("ana").CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o-1"}))
+	o.check(o.as("ana").CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o-1", Revision: 1, AmountMinor: new(int64)}))
 	each := []string{"CREATE ops", "FUND ops", "RESERVE shop", "COMMIT ana"}
 	o.wantRows(o.exported(o.client, cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES, "type", "actor"), slices.Concat(each, each)...)
 }
 
-// Entries name the user who reported or settled a payment. A refund's requester is unknown, so its entry names nobody.
+// Entries name the user who reported or settled a payment.
 func TestPaymentsNameTheirActor(t *testing.T) {
 	t.Parallel()
 	o, ctx := openOffice(t), t.Context()
 	o.budget("spring", 1, 1000, nil)
 	for _, order := range []string{"o-1", "o-2"} {
-		o.ok(o.client.Reserve(ctx, reserve("spring", order, 10)))
+		o.holdMugs("spring", order, 10)
 		o.pay("p"+order, order)
 	}
 	const succeeded = cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED
 	o.check(o.as("shop").ReportPayment(ctx, &cofferv1.ReportPaymentRequest{PaymentId: "po-1", Result: succeeded}))
 	o.check(o.as("ana").SettlePayment(ctx, &cofferv1.SettlePaymentRequest{PaymentId: "po-2", Result: cofferv1.PaymentResult_PAYMENT_RESULT_FAILED, Reason: "declined"}))
-	lines := []*cofferv1.FactLine{{BenefitKey: commit("o-1").GetBenefitKey(), AmountMinor: new(int64(4))}}
-	o.check(o.as("ana").RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "po-1", RefundId: "r-1", AmountMinor: new(int64(400)), Lines: lines}))
-	o.check(o.as("shop").ReportPayment(ctx, &cofferv1.ReportPaymentRequest{PaymentId: "po-1", RefundId: "r-1", Result: succeeded}))
 	o.wantRows(o.exported(o.client, cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES, "type", "actor"),
-		"CREATE ops", "FUND ops", "RESERVE ops", "RESERVE ops", "COMMIT shop", "RELEASE ana", "REVERSE")
+		"CREATE ops", "FUND ops", "RESERVE ops", "RESERVE ops", "COMMIT shop", "RELEASE ana")
 	o.audit()
 }
 
-// A chargeback is recorded by one call, so its entry names that caller, but not a caller who merely lets it apply.
 func TestChargebacksAndStatementsNameTheirActor(t *testing.T) {
 	t.Parallel()
 	o, ctx := openOffice(t), t.Context()
 	o.budget("spring", 1, 1000, nil)
 	for _, order := range []string{"o-1", "o-2"} {
-		o.ok(o.client.Reserve(ctx, reserve("spring", order, 10)))
-		o.pay("p"+order, order)
+		o.holdMugs("spring", order, 10)
 	}
-	chargeBack := func(id string) {
-		lines := []*cofferv1.FactLine{{BenefitKey: commit("o-1").GetBenefitKey(), AmountMinor: new(int64(4))}}
-		o.check(o.as("ana").RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: id, RefundId: "c", AmountMinor: new(int64(400)), Chargeback: true, Lines: lines}))
-	}
+	o.pay("po-1", "o-1")
 	booking := &cofferv1.StatementBooking{
 		PaymentId: "po-1", AmountMinor: 10000, Currency: "BRL", Date: o.store.Now().Format(time.DateOnly), Occurrence: 1,
 	}
 	o.check(o.as("ben").BookStatement(ctx, &cofferv1.BookStatementRequest{Channel: "acme", Bookings: []*cofferv1.StatementBooking{booking}}))
-	chargeBack("po-1")
-	chargeBack("po-2") // deferred until the payment succeeds
-	o.check(o.as("shop").ReportPayment(ctx, &cofferv1.ReportPaymentRequest{PaymentId: "po-2", Result: succeeded}))
+	o.check(o.as("shop").SubmitFacts(ctx, saysPaid("o-2", "po-2")))
+	o.check(o.as("ana").ReversePayment(ctx, &cofferv1.ReversePaymentRequest{
+		OrderId: "o-1", PaymentId: "po-1", ReversalId: "c", Wallets: cofferv1.ReversalWallets_REVERSAL_WALLETS_RETURN,
+	}))
+	o.check(o.as("ben").SubmitFacts(ctx, saysReversed("o-2", "po-2", "c")))
 	o.wantRows(o.exported(o.client, cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES, "type", "actor"),
-		"CREATE ops", "FUND ops", "RESERVE ops", "RESERVE ops", "COMMIT ben", "REVERSE ana", "COMMIT shop", "REVERSE")
+		"CREATE ops", "FUND ops", "RESERVE ops", "RESERVE ops", "COMMIT ben", "COMMIT shop", "REVERSE ana", "REVERSE ben")
 	o.audit()
 }
 

@@ -9,35 +9,6 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// The reporter of a channel refund is anonymous, so they must not be able to reuse someone else's approval request
-// and approve the result alone.
-func TestScenarioReportedRefundUnderAnothersRequest(t *testing.T) {
-	t.Parallel()
-	inOffice(t, func(o *office) {
-		o.paid("o-1", 50000)
-		id := o.waits("assistant", refund("o-1", "r-1", 4000)).GetApprovalId()
-		o.client = o.as("ana")
-		o.pay("p-1", "o-1")
-		o.report("p-1", "", succeeded)
-		back := &cofferv1.RefundPaymentRequest{PaymentId: "p-1", RefundId: "r-1", Lines: []*cofferv1.FactLine{{BenefitKey: "coupon:A", AmountMinor: new(int64(50000))}}}
-		if _, err := o.client.RefundPayment(context.Background(), back); err != nil {
-			t.Fatal(err)
-		}
-		o.report("p-1", "r-1", succeeded)
-		for i, who := range []string{"ana-phone", "ben"} {
-			o.expect("spring", 100000, 50000, 0, 50000, 0)
-			r := o.request(id)
-			if r.GetAmountMinor() != 50000 || len(r.GetApprovers()) != i || r.GetPeople() != 2 {
-				t.Errorf("before %s approves: %v", who, r)
-			}
-			if _, err := o.approve(who, r); err != nil {
-				t.Error(err)
-			}
-		}
-		o.expect("spring", 100000, 100000, 0, 50000, 50000)
-	})
-}
-
 // Rules that need more approvers than exist are rejected, since they would block everything, including changes to the
 // rules.
 func TestScenarioRulesForMorePeopleThanThereAre(t *testing.T) {

@@ -99,7 +99,7 @@ func TestScenarioAssistantMendsNothingAlone(t *testing.T) {
 		o.ok(o.client.Reserve(ctx, reserve("spring", "held", 700)))
 		o.paid("refunded", 500)
 		o.ok(o.client.Reverse(ctx, refund("refunded", "r-1", 500)))
-		o.pay("p-1", "held")
+		o.pay("p-1", "paying")
 		if _, err := o.client.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "acme", Currency: "BRL"}); err != nil {
 			t.Fatal(err)
 		}

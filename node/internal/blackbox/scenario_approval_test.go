@@ -355,33 +355,29 @@ func TestScenarioPolicyNeedsApproval(t *testing.T) {
 	})
 }
 
-// Facts and sagas also need approval. They wait indefinitely, and their submitter cannot approve them.
+// Facts and sagas also need approval. They wait for it, and their submitter cannot approve them.
 func TestScenarioFactsAndSagasWaitForApproval(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {
 		ctx := context.Background()
-		o.paid("o-1", 50000)
-		said := &cofferv1.NewFact{
-			Source: "desk", EventId: "e-1", Kind: cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, OrderId: "o-1", ReferenceId: "r-1",
-			Lines: []*cofferv1.FactLine{{BenefitKey: "coupon:A", AmountMinor: new(int64(20000))}},
+		o.holdMugs("spring", "o-1", 20000)
+		o.succeeds(o.commitDue("o-1", "p-1"))
+		said := saysReversed("o-1", "p-1", "r-1")
+		o.succeeds(o.as("ana").SubmitFacts(ctx, said))
+		asked, err := o.client.ListApprovals(ctx, &cofferv1.ListApprovalsRequest{})
+		if err != nil || len(asked.GetApprovals()) != 1 || asked.GetApprovals()[0].GetAmountMinor() != 20000 {
+			t.Fatalf("the requests are %v, %v", asked, err)
 		}
-		res, err := o.as("ana").SubmitFacts(ctx, said)
-		if err != nil || res[0].GetFact().GetState() != cofferv1.FactState_FACT_STATE_PENDING {
-			t.Fatalf("%v, %v", res, err)
-		}
-		r := o.waits("shop", refund("o-1", "r-1", 20000)) // the same refund joins the request
+		r := asked.GetApprovals()[0]
 		_, err = o.approve("ana-phone", r)
 		o.refused(err, ledger.PermissionDenied)
-		for range 2 { // past the deadlines of the fact and the request
-			o.store.Clock.Advance(48 * time.Hour)
-			if err := o.work.Pass(ctx); err != nil {
-				t.Fatal(err)
-			}
-		}
+		o.store.Clock.Advance(48 * time.Hour) // past the deadline of the fact
+		o.succeeds(nil, o.work.Pass(ctx))
+		o.expect("spring", 100000, 80000, 0, 20000, 0)
 		if _, err := o.approve("carla", o.request(r.GetApprovalId())); err != nil {
 			t.Fatal(err)
 		}
-		if res, err = o.as("ana").SubmitFacts(ctx, said); err != nil || res[0].GetFact().GetState() != cofferv1.FactState_FACT_STATE_APPLIED {
+		if res, err := o.as("ana").SubmitFacts(ctx, said); err != nil || res[0].GetFact().GetState() != cofferv1.FactState_FACT_STATE_APPLIED {
 			t.Errorf("after the approval: %v, %v", res, err)
 		}
 
@@ -405,7 +401,7 @@ func TestScenarioFactsAndSagasWaitForApproval(t *testing.T) {
 			t.Fatal(err)
 		}
 		o.becomes("g-1", func(g *cofferv1.Saga) bool { return g.GetState() == compensated })
-		o.expect("spring", 100000, 70000, 0, 80000, 50000)
+		o.expect("spring", 100000, 100000, 0, 50000, 50000)
 	})
 }
 

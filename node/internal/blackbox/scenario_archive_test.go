@@ -104,9 +104,8 @@ func TestYearsOfOrders(t *testing.T) {
 		w.ok(w.client.Reserve(ctx, reserve("KEPT", "kept", 100)))
 		_, err := w.client.Reserve(ctx, reserve("SPRING", "big", 1_000_000))
 		w.refused(err, ledger.InsufficientBudget)
-		if _, err := w.client.SubmitFacts(ctx, &cofferv1.NewFact{Source: "shop", EventId: "e1", OrderId: "o7", Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, ReferenceId: "p"}); err != nil {
-			t.Fatal(err)
-		}
+		w.submit(says(paid, "o7", "p"))
+		w.succeeds(w.client.ResolveFact(ctx, "shop", says(paid, "o7", "p").GetEventId(), "it is committed"))
 		timelineOf := w.story("o7")
 		w.follow()
 		plan := func() *cofferv1.PlanArchiveResponse {
@@ -163,10 +162,10 @@ func TestYearsOfOrders(t *testing.T) {
 			_, err = w.client.Reserve(ctx, reserve("SPRING", order, 100))
 			w.refused(err, ledger.Gone)
 		}
-		late := &cofferv1.NewFact{Source: "bank", EventId: "chargeback", OrderId: "o8", Kind: refunded, ReferenceId: "r", Lines: []*cofferv1.FactLine{line(100)}}
+		late := saysReversed("o8", "p", "r")
 		w.submit(late)
 		cases, err := w.client.ListCases(ctx, &cofferv1.ListCasesRequest{OrderId: "o8"})
-		if err != nil || len(cases.GetCases()) != 1 || !strings.Contains(w.fact(late).GetReason(), "coffer campaign fund") {
+		if err != nil || len(cases.GetCases()) != 1 || !strings.Contains(w.fact(late).GetReason(), "correct the budgets manually") {
 			t.Errorf("a chargeback after the order has left: %v, %v, %v", w.fact(late), cases, err)
 		}
 		w.ok(w.client.Commit(ctx, commit("kept")))

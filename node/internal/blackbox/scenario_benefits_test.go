@@ -168,9 +168,9 @@ func TestZeroCostBenefitFollowsPayments(t *testing.T) {
 		{script: "start p; expire; succeed p; expire; reconcile"},
 		{script: "start p; fail p; reconcile", left: 1},
 		{script: "start p; fail p; start q; succeed q; reconcile", late: lateReclaim},
-		{script: "fact payment_succeeded; fact order_cancelled; reconcile", left: 1},
-		{script: "fact order_cancelled; fact payment_succeeded; reconcile", late: lateReclaim, left: 1},
-		{script: "expire; fact payment_succeeded", late: lateReclaim},
+		{script: "fact payment_succeeded p; fact order_cancelled; return; reconcile", left: 1},
+		{script: "fact order_cancelled; reconcile", late: lateReclaim, left: 1},
+		{script: "expire; fact payment_succeeded p", late: lateReclaim},
 	} {
 		onEngine(t, func(w *world) {
 			ctx := context.Background()
@@ -178,7 +178,9 @@ func TestZeroCostBenefitFollowsPayments(t *testing.T) {
 			if _, err := w.client.UpdateBudget(ctx, &cofferv1.UpdateBudgetRequest{Budget: b, IdempotencyKey: "k", Policy: &cofferv1.BudgetPolicy{LateCommit: max(row.late, cofferv1.LateCommit_LATE_COMMIT_REJECT)}}); err != nil {
 				w.Fatal(err)
 			}
-			w.ok(w.client.Reserve(ctx, zeroCost(b, "o")))
+			cart := cartWithCodes(1, &cofferv1.CartBenefit{BenefitKey: "coupon:A", Budget: b, ZeroCost: true})
+			cart.Attributes = firstCustomer
+			w.succeeds(w.client.HoldOrder(ctx, cart))
 			w.checkout(b, row.script)
 			if left, cases := w.left("once", firstCustomer), w.stakes(); left != row.left || cases != row.cases {
 				t.Errorf("%s: %d uses left and cases %q, want %d and %q", row.script, left, cases, row.left, row.cases)
@@ -210,18 +212,17 @@ func TestLateZeroCostCommitOpensACase(t *testing.T) {
 	})
 }
 
-func TestPaidOrderGrows(t *testing.T) {
+func TestSpentReservationGrows(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
 		b := w.limited("spring", 4, oncePerCustomer(), &cofferv1.Limit{Limit: "cap", By: []string{"customer"}, Max: new(int64(15_00)), Currency: "BRL"})
 		w.ok(w.client.Reserve(ctx, reserveFor(b, "o", 10_00, "customer", "c1")))
 		w.refused(lastError(w.client.Commit(ctx, increaseBy("o", "edit", 2_00))), ledger.IllegalState)
-		w.checkout(b, "start p part=first; start q part=second; succeed p; succeed q")
+		w.ok(w.client.Commit(ctx, commit("o")))
 		for range 2 {
 			w.moves(2_00)(w.client.Commit(ctx, increaseBy("o", "edit", 2_00)))
 		}
-		w.checkout(b, "fact payment_succeeded top-up coupon:A=200; reconcile")
 		w.refused(lastError(w.client.Commit(ctx, increaseBy("o", "too much", 3_01))), ledger.LimitReachedCode)
 		w.expect(b, 1<<40, 1<<40-12_00, 0, 12_00, 0)
 		w.usesLeft(0)
@@ -253,11 +254,11 @@ func TestTwoGiftCardsPayOneOrder(t *testing.T) {
 			r.BenefitKey = card
 			due -= w.ok(w.client.Reserve(ctx, r)).GetAmountMinor()
 		}
-		w.checkout("", "start p; succeed p; reconcile")
+		w.succeeds(w.client.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o"}))
 		w.expect("card-1", 50_00, 0, 0, 50_00, 0)
 		w.expect("card-2", 50_00, 30_00, 0, 20_00, 0)
 		w.refused(lastError(w.client.Reserve(ctx, upTo(fromWallet("card-1", "empty", 1_00)))), ledger.InsufficientBudget)
-		w.checkout("", "refund p 1000 card-2=1000; reconcile")
+		w.moves(10_00)(w.client.Reverse(ctx, &cofferv1.ReverseRequest{OrderId: "o", BenefitKey: "card-2", RefundId: "r-2", AmountMinor: 10_00}))
 		w.expect("card-2", 50_00, 40_00, 0, 20_00, 10_00)
 		if _, err := w.client.CloseBudget(ctx, &cofferv1.CloseBudgetRequest{Budget: "card-1", IdempotencyKey: "close"}); err != nil {
 			t.Fatal(err)
@@ -452,14 +453,15 @@ func TestZeroCostUseOutlivesAnUnpaidRaise(t *testing.T) {
 	hold := func(revision uint64, amount int64) {
 		if _, err := w.client.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
 			OrderId: "o", Revision: revision, Currency: "BRL", Ttl: durationpb.New(time.Minute), Attributes: firstCustomer,
-			Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon:A", Budget: b, AmountMinor: amount, ZeroCost: amount == 0}},
+			TotalMinor: new(usualDue + amount),
+			Benefits:   []*cofferv1.CartBenefit{{BenefitKey: "coupon:A", Budget: b, AmountMinor: amount, ZeroCost: amount == 0}},
 		}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	hold(1, 5_00)
 	hold(2, 0)
-	if _, err := w.client.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o"}); err != nil {
+	if _, err := w.commitDue("o", "p"); err != nil {
 		t.Fatal(err)
 	}
 	hold(3, 2_00)

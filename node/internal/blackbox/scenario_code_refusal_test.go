@@ -19,10 +19,12 @@ func TestLateCommitNamesARevokedCode(t *testing.T) {
 		id := w.singleUse(w.budget("SPRING", 1, 1000, &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}))
 		w.refused(lastError(w.client.HoldOrder(w.Context(), cartWithCodes(1, codeBenefit("coupon:A", secretCode, 100)))), "")
 		w.expire(16 * time.Minute)
+		w.mustRedeem(secretCode, "alone")
+		w.expire(16 * time.Minute)
 		w.refused(lastError(w.client.RevokeCode(w.Context(), &cofferv1.RevokeCodeRequest{CodeId: id})), "")
 		for _, err := range []error{
-			lastError(w.client.CommitOrder(w.Context(), &cofferv1.CommitOrderRequest{OrderId: "o"})),
-			lastError(w.client.Commit(w.Context(), commit("o"))),
+			lastError(w.commitDue("o", "p")),
+			lastError(w.client.Commit(w.Context(), commit("alone"))),
 		} {
 			d := w.refused(err, ledger.LimitReachedCode)
 			if !strings.Contains(d.GetMessage(), "was revoked") || strings.Contains(d.GetNext(), "once") || len(d.GetLimits()) != 0 {
@@ -35,12 +37,9 @@ func TestLateCommitNamesARevokedCode(t *testing.T) {
 func TestExplainShowsAPendingFact(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
-		w.singleUse(w.budget("SPRING", 1, 1000, &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}))
-		w.mustRedeem(secretCode, "o")
-		w.expire(16 * time.Minute)
-		w.mustRedeem(secretCode, "other")
-		w.checkout("SPRING", "fact payment_succeeded")
-		w.expectStory("o", "(PAYMENT_SUCCEEDED) is pending", "0 of 1 uses left")
+		w.holdMugs(w.budget("SPRING", 1, 1000, nil), "o", 100)
+		w.checkout("SPRING", "start p; fact order_cancelled")
+		w.expectStory("o", "(ORDER_CANCELLED) is pending", `the holds stay until payment "p" fails`)
 	})
 }
 

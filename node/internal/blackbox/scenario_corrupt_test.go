@@ -39,8 +39,8 @@ func TestCorruptRowDoesNotStopExpiry(t *testing.T) {
 				budget = "other"
 			}
 			w.ok(w.client.Reserve(ctx, reserve("spring", "abandoned", 1)))
-			w.ok(w.client.Reserve(ctx, reserve("spring", "paying", 10)))
-			w.ok(w.client.Reserve(ctx, reserve(budget, "damaged", 100)))
+			w.holdMugs("spring", "paying", 10)
+			w.holdMugs(budget, "damaged", 100)
 			w.pay("q", "paying")
 			w.pay("p", "damaged")
 			if name == "fact" { // the payment succeeds, but its fact is not applied

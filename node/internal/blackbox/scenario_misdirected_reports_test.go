@@ -35,9 +35,9 @@ func TestMisdirectedReportOpensACase(t *testing.T) {
 			us.succeeds(us.client.HoldOrder(us.Context(), pricedCart(2)))
 			eu.succeeds(eu.client.HoldOrder(eu.Context(), pricedCart(2)))
 		}, pay(2, new(int64(10000)))},
-		"refund": {paid, func(r *askingRegion) error {
+		"payout": {paid, func(r *askingRegion) error {
 			_, err := r.client.RefundOrder(r.Context(), &cofferv1.RefundOrderRequest{
-				OrderId: "o-1", RefundId: "r-1", PaymentId: "p-1", Everything: true,
+				OrderId: "o-1", RefundId: "r-1", PaymentId: "p-1", PaymentAmountMinor: new(int64(9900)),
 			})
 			return err
 		}},

@@ -121,6 +121,7 @@ func cartFrom(home string, revision uint64, benefits ...*cofferv1.CartBenefit) *
 	}
 	return &cofferv1.HoldOrderRequest{
 		OrderId: "o-1", Revision: revision, Benefits: benefits, Ttl: durationpb.New(time.Hour), Currency: "BRL", Attributes: attributes,
+		TotalMinor: totalWith(benefits...),
 	}
 }
 
@@ -128,7 +129,7 @@ var (
 	springCoupon = &cofferv1.CartBenefit{BenefitKey: "coupon", Budget: "SPRING", AmountMinor: 100}
 	cardByWallet = &cofferv1.CartBenefit{BenefitKey: "card", Wallet: "card", AmountMinor: 100}
 	cardByCode   = &cofferv1.CartBenefit{BenefitKey: "card", Code: foreignCard, CodeType: cofferv1.CodeType_CODE_TYPE_GIFT_CARD, AmountMinor: 100}
-	paidCommit   = &cofferv1.CommitOrderRequest{OrderId: "o-1", Revision: 1, PaymentId: "p-1", Paid: true}
+	paidCommit   = &cofferv1.CommitOrderRequest{OrderId: "o-1", Revision: 1, PaymentId: "p-1", Paid: true, AmountMinor: new(int64(usualDue))}
 )
 
 func TestMisdirectedPayment(t *testing.T) {
@@ -194,7 +195,7 @@ func TestFollowedPaymentOpensNoCase(t *testing.T) {
 		t.Fatalf("the commit returns %v, %v", order, err)
 	}
 
-	refund := &cofferv1.RefundOrderRequest{OrderId: "o-1", RefundId: "r-1", PaymentId: "p-1", Everything: true}
+	refund := &cofferv1.RefundOrderRequest{OrderId: "o-1", RefundId: "r-1", Everything: true}
 	order, err = shop.RefundOrder(t.Context(), refund)
 	if err != nil || order.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_REFUNDED {
 		t.Fatalf("the refund returns %v, %v", order, err)
@@ -245,19 +246,21 @@ func TestPaymentWaitsWhileRegionsAreApart(t *testing.T) {
 
 func TestMisdirectedCallsThatSucceedNameTheRegion(t *testing.T) {
 	t.Parallel()
-	success := &cofferv1.NewFact{Source: "psp", EventId: "e-1", Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: "o-1", ReferenceId: "p-1"}
+	success := saysPaid("o-1", "p-1")
 
 	type located interface{ GetRegion() string }
 	calls := map[string]struct {
 		send func(context.Context, *client.Client) (located, error)
 		// held and spent are those of eu once a client has followed.
 		held, spent int64
+		// reserves puts a reservation in the place of the order.
+		reserves bool
 	}{
 		"release of an order": {send: func(ctx context.Context, c *client.Client) (located, error) {
 			return c.ReleaseOrder(ctx, &cofferv1.ReleaseOrderRequest{OrderId: "o-1", Revision: 1})
 		}},
-		"release of a benefit": {send: func(ctx context.Context, c *client.Client) (located, error) {
-			return c.Release(ctx, &cofferv1.ReleaseRequest{OrderId: "o-1", BenefitKey: "coupon"})
+		"release of a reservation": {reserves: true, send: func(ctx context.Context, c *client.Client) (located, error) {
+			return c.Release(ctx, &cofferv1.ReleaseRequest{OrderId: "o-1", BenefitKey: "coupon:A"})
 		}},
 		"empty cart with a home": {send: func(ctx context.Context, c *client.Client) (located, error) {
 			return c.HoldOrder(ctx, cartFrom("eu", 2))
@@ -276,7 +279,11 @@ func TestMisdirectedCallsThatSucceedNameTheRegion(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			eu, us := askingRegions(t)
-			eu.succeeds(eu.client.HoldOrder(t.Context(), cartFrom("eu", 1, springCoupon)))
+			if call.reserves {
+				eu.ok(eu.client.Reserve(t.Context(), reserveFor("SPRING", "o-1", 100, ledger.HomeAttribute, "eu")))
+			} else {
+				eu.succeeds(eu.client.HoldOrder(t.Context(), cartFrom("eu", 1, springCoupon)))
+			}
 
 			if result, err := call.send(t.Context(), us.client); err != nil || result.GetRegion() != "eu" {
 				t.Fatalf("us returns %v, %v", result, err)
@@ -395,7 +402,7 @@ func TestRightlyRoutedCheckoutAsksNobody(t *testing.T) {
 				eu.succeeds(eu.client.HoldOrder(ctx, cartFrom("", 2)))
 				eu.succeeds(eu.client.HoldOrder(ctx, cartFrom("eu", 3, benefits...)))
 				if pays {
-					eu.succeeds(eu.client.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o-1", Revision: 3, PaymentId: "p-1", Paid: true}))
+					eu.succeeds(eu.client.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o-1", Revision: 3, PaymentId: "p-1", Paid: true, AmountMinor: new(int64(usualDue))}))
 				} else {
 					eu.succeeds(eu.client.ReleaseOrder(ctx, &cofferv1.ReleaseOrderRequest{OrderId: "o-1", Revision: 3}))
 				}

@@ -25,10 +25,11 @@ const (
 	unknown   = cofferv1.PaymentResult_PAYMENT_RESULT_UNKNOWN
 )
 
-// pay starts a payment of 100.00 for an order.
+// pay starts a payment of 100.00 for the current revision of an order.
 func (w *world) pay(id, order string, more ...func(*cofferv1.StartPaymentRequest)) *cofferv1.Payment {
 	w.Helper()
 	req := &cofferv1.StartPaymentRequest{PaymentId: id, OrderId: order, AmountMinor: 10000, Currency: "BRL", Channel: "acme"}
+	req.Revision = w.orderOf(order).GetRevision()
 	for _, m := range more {
 		m(req)
 	}
@@ -101,7 +102,7 @@ func TestChannelErrorsChangeNoPayment(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		b := w.budget("SPRING", 1, 1000, nil)
-		w.ok(w.client.Reserve(context.Background(), reserve(b, "o", 100)))
+		w.holdMugs(b, "o", 100)
 		answers := []http.HandlerFunc{
 			func(rw http.ResponseWriter, _ *http.Request) {
 				http.Error(rw, "<html>oops", http.StatusInternalServerError)
@@ -144,10 +145,10 @@ func TestLateFailureOfAPaidOrder(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		b := w.budget("SPRING", 1, 1000, nil)
-		w.ok(w.client.Reserve(context.Background(), reserve(b, "o", 100)))
+		w.holdMugs(b, "o", 100)
 		w.pay("p-1", "o")
 		w.report("p-1", "", unknown)
-		if _, err := w.client.StartPayment(context.Background(), &cofferv1.StartPaymentRequest{PaymentId: "p-2", OrderId: "o", AmountMinor: 1, Currency: "BRL", Channel: "acme"}); rpcDetail(err).GetReason() != string(ledger.PaymentUnknown) {
+		if _, err := w.client.StartPayment(context.Background(), &cofferv1.StartPaymentRequest{PaymentId: "p-2", OrderId: "o", Revision: 1, AmountMinor: 1, Currency: "BRL", Channel: "acme"}); rpcDetail(err).GetReason() != string(ledger.PaymentUnknown) {
 			t.Errorf("a second payment while the first is unknown: %v", err)
 		}
 		w.pay("p-2", "o", func(m *cofferv1.StartPaymentRequest) { m.Supersedes = "p-1" })
@@ -170,39 +171,38 @@ func TestLateFailureOfAPaidOrder(t *testing.T) {
 	})
 }
 
-// S24: a refund that fails days later is reversed once, and can be made again.
+// S24: the order owes again what a refund that fails days later had paid, and the refund can be made again.
 func TestRefundFailsAfterAll(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		b := w.budget("SPRING", 1, 1000, nil)
-		w.ok(w.client.Reserve(context.Background(), reserve(b, "o", 100)))
+		w.holdMugs(b, "o", 100)
 		w.pay("p", "o")
 		w.report("p", "", succeeded)
-		refund := func(id string) {
+		w.returnMugs("o", "mugs", 10)
+		expect := func(state string, owed int64) {
 			t.Helper()
-			_, err := w.client.RefundPayment(context.Background(), &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: id, AmountMinor: new(int64(10000)), Lines: []*cofferv1.FactLine{line(100)}})
-			if err != nil {
-				t.Fatal(err)
+			w.payment("p", state)
+			if got := w.orderOf("o").GetOwedMinor(); got != owed {
+				t.Errorf("the order owes %d while its payment is %s, want %d", got, state, owed)
 			}
 		}
-		refund("r-1")
+
+		w.registerRefund("r-1", 10000, false)
 		w.report("p", "r-1", cofferv1.PaymentResult_PAYMENT_RESULT_ACCEPTED)
 		w.payment("p", "REFUNDING")
 		w.report("p", "r-1", succeeded)
-		w.payment("p", "REFUNDED")
-		w.expect(b, 1000, 1000, 0, 100, 100)
+		expect("REFUNDED", 0)
+
 		w.store.Clock.Advance(72 * time.Hour)
 		w.report("p", "r-1", failed)
 		w.report("p", "r-1", failed)
-		w.payment("p", "SUCCEEDED")
-		w.expect(b, 1000, 900, 0, 100, 0)
-		refund("r-2")
+		expect("SUCCEEDED", 10000)
+
+		w.registerRefund("r-2", 10000, false)
 		w.report("p", "r-2", succeeded)
-		w.payment("p", "REFUNDED")
+		expect("REFUNDED", 0)
 		w.expect(b, 1000, 1000, 0, 100, 100)
-		if es := w.entries(b); es[cofferv1.EntryType_ENTRY_TYPE_REINSTATE] != 1 || es[cofferv1.EntryType_ENTRY_TYPE_REVERSE] != 2 {
-			t.Errorf("entries %v", es)
-		}
 	})
 }
 
@@ -232,7 +232,7 @@ func TestHoldsLiveWhileUnknown(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		b := w.budget("SPRING", 1, 1000, &cofferv1.BudgetPolicy{MaxLifetime: durationpb.New(30 * 24 * time.Hour), LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM})
-		w.ok(w.client.Reserve(context.Background(), reserve(b, "o", 100)))
+		w.holdMugs(b, "o", 100)
 		w.pay("p", "o")
 		w.expire(2 * time.Hour) // after an outage, holds are scanned before payments
 		w.expect(b, 1000, 900, 100, 0, 0)
@@ -264,7 +264,7 @@ func TestHoldsLiveUntilASuccessIsApplied(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		b := w.budget("SPRING", 1, 1000, &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_REJECT})
-		w.ok(w.client.Reserve(w.Context(), reserve(b, "o", 100)))
+		w.holdMugs(b, "o", 100)
 		w.pay("p", "o")
 		// The store records the success and its fact, but applies nothing, as if the node had crashed.
 		key, report := payments.Key{Tenant: "default", ID: "p"}, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}
@@ -278,10 +278,13 @@ func TestHoldsLiveUntilASuccessIsApplied(t *testing.T) {
 		}
 		w.expect(b, 1000, 900, 0, 100, 0)
 
-		// Once the success is applied, the payment keeps no other hold of the order.
-		later := reserve(b, "o", 50)
-		later.BenefitKey = "shipping"
-		w.ok(w.client.Reserve(w.Context(), later))
+		// Once the success is applied, the payment keeps no hold of an edit.
+		edit := orderWith(b, "o", 100)
+		edit.Revision = 2
+		edit.Lines = append(edit.Lines, &cofferv1.PricedLine{LineId: "shipping", Quantity: 1, PriceMinor: new(int64(50))})
+		edit.Benefits = append(edit.Benefits, &cofferv1.CartBenefit{BenefitKey: "shipping", Budget: b, AmountMinor: 50})
+		w.succeeds(w.client.HoldOrder(w.Context(), edit))
+		w.expect(b, 1000, 850, 50, 100, 0)
 		w.expire(time.Hour)
 		w.expect(b, 1000, 900, 0, 100, 0)
 	})
@@ -348,7 +351,7 @@ func TestMissingInStatements(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
 		b := w.budget("SPRING", 1, 1000, nil)
-		w.ok(w.client.Reserve(ctx, reserve(b, "lost", 100)))
+		w.holdMugs(b, "lost", 100)
 		w.pay("paid", "a")
 		w.report("paid", "", succeeded)
 		w.pay("lost", "lost")

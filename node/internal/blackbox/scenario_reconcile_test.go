@@ -69,10 +69,10 @@ func TestReconcileUnderLoad(t *testing.T) {
 					n := orders.Add(1)
 					o := fmt.Sprint("o", n)
 					all := context.WithoutCancel(ctx)
-					if _, err := w.client.Reserve(all, reserve(b, o, 3)); err != nil {
+					if _, err := w.client.HoldOrder(all, orderWith(b, o, 3)); err != nil {
 						return err
 					}
-					if _, err := w.client.Commit(all, commit(o)); err != nil {
+					if _, err := w.commitDue(o, "p"+o); err != nil {
 						return err
 					}
 					if n == 100 {
@@ -102,12 +102,12 @@ func TestReconcileUnderLoad(t *testing.T) {
 	})
 }
 
-// A commit's response was lost and the client retried with a new key, so the discount was taken twice. The scanner
+// A client has listed a coupon under two keys, so the discount was taken twice. The scanner
 // finds this after the grace period, and closes the case after the refund.
 func TestDuplicateDeduction(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
-		ctx, b := context.Background(), w.budget("SPRING", 1, 10_000, nil)
+		ctx, b := context.Background(), w.budget("SPRING", 1, 20_000, nil)
 		loop, err := scan.NewReconcile(scan.DefaultReconcileConfig(), w.store.Reconciler, zerolog.Nop())
 		if err != nil {
 			t.Fatal(err)
@@ -120,28 +120,24 @@ func TestDuplicateDeduction(t *testing.T) {
 			}
 			return w.openCases()
 		}
-		quote := &cofferv1.Quote{QuoteId: "q-7", Lines: []*cofferv1.QuoteLine{{LineId: "hat", Quantity: 1, AmountMinor: 3000}}}
-		for _, key := range []string{"coupon:A", "coupon:A-retry"} {
-			r := reserve(b, "o-1", 3000)
-			r.BenefitKey, r.Quote = key, quote
-			w.ok(w.client.Reserve(ctx, r))
-			c := commit("o-1")
-			c.BenefitKey = key
-			w.ok(w.client.Commit(ctx, c))
+		twoCoupons := func(order string, quote *cofferv1.Quote) {
+			cart := orderWith(b, order, 3000)
+			cart.Benefits[0].Quote = quote
+			cart.Benefits = append(cart.Benefits, &cofferv1.CartBenefit{BenefitKey: "coupon:A-retry", Budget: b, AmountMinor: 3000, Quote: quote})
+			w.succeeds(w.client.HoldOrder(ctx, cart))
+			w.succeeds(w.commitDue(order, "p"+order))
 		}
-		for i := range 2 { // two vouchers of the same amount are not a discrepancy
-			r := reserve(b, "o-2", 1000)
-			r.BenefitKey = fmt.Sprint("coupon:", i)
-			w.ok(w.client.Reserve(ctx, r))
-		}
+		twoCoupons("o-1", &cofferv1.Quote{QuoteId: "q-7"})
+		twoCoupons("o-2", nil) // two vouchers of the same amount are not a discrepancy
+
 		if got := pass(time.Minute); len(got) != 0 {
 			t.Errorf("in motion: %q", got)
 		}
 		if got := pass(scan.DefaultReconcileConfig().Grace); !slices.Equal(got, []string{"HELD_TWICE o-1/coupon:A-retry"}) {
 			t.Errorf("found %q", got)
 		}
-		back := &cofferv1.ReverseRequest{OrderId: "o-1", BenefitKey: "coupon:A-retry", RefundId: "twice", AmountMinor: 3000}
-		w.ok(w.client.Reverse(ctx, back))
+		back := &cofferv1.RefundOrderRequest{OrderId: "o-1", RefundId: "twice", AmountsMinor: map[string]int64{"coupon:A-retry": 3000}}
+		w.succeeds(w.client.RefundOrder(ctx, back))
 		loop, err = scan.NewReconcile(scan.DefaultReconcileConfig(), w.store.Reconciler, zerolog.Nop()) // another leader
 		if err != nil {
 			t.Fatal(err)
@@ -152,36 +148,38 @@ func TestDuplicateDeduction(t *testing.T) {
 	})
 }
 
-// An order file is compared as of its cutoff, regardless of later changes.
+// An order file is not compared with reservations, or with an order that has changed since its cutoff.
 func TestReconcileWithOrderFile(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		ctx, b := context.Background(), w.budget("SPRING", 1, 10_000, nil)
-		for _, o := range []string{"fine", "lost"} {
-			w.ok(w.client.Reserve(ctx, reserve(b, o, 100)))
+		for _, o := range []string{"fine", "returned", "lost"} {
+			w.holdMugs(b, o, 100)
 		}
-		w.ok(w.client.Commit(ctx, commit("fine")))
+		w.ok(w.client.Reserve(ctx, reserve(b, "reserved", 100)))
+		w.succeeds(w.commitDue("fine", "p-1"))
+		w.succeeds(w.commitDue("returned", "p-2"))
 		w.store.Clock.Advance(time.Hour)
 		cutoff := w.store.Now()
 		w.store.Clock.Advance(time.Hour)
-		w.ok(w.client.Reverse(ctx, &cofferv1.ReverseRequest{OrderId: "fine", BenefitKey: "coupon:A", RefundId: "r", AmountMinor: 100}))
-		paid, none := int64(900), int64(0)
+		w.returnMugs("returned", "r", 10)
+		paid, none := int64(usualDue), int64(0)
 		req := &cofferv1.ReconcileRequest{CutoffTime: timestamppb.New(cutoff)}
-		for _, o := range []string{"fine", "lost", "unknown"} {
+		for _, o := range []string{"fine", "returned", "lost", "reserved", "unknown"} {
 			req.Orders = append(req.Orders, &cofferv1.OrderLine{
 				OrderId: o, State: cofferv1.OrderState_ORDER_STATE_PAID, Currency: "BRL", PaidMinor: &paid, RefundedMinor: &none,
 				Benefits: []*cofferv1.OrderBenefit{{BenefitKey: "coupon:A", AmountMinor: 100}},
 			})
 		}
 		res, err := w.client.Reconcile(ctx, req)
-		if err != nil || res.GetOrders() != 3 {
+		if err != nil || !slices.Equal(res.GetReservations(), []string{"reserved"}) {
 			t.Fatal(res, err)
 		}
 		var got []string
 		for _, d := range res.GetDifferences() {
 			got = append(got, strings.TrimPrefix(d.GetCaseId(), "PAID_NOT_COMMITTED/"))
 		}
-		if want := []string{"lost/coupon:A", "unknown/coupon:A"}; !slices.Equal(got, want) {
+		if want := []string{"lost/coupon:A", "unknown"}; !slices.Equal(got, want) {
 			t.Errorf("found %q, want %q", got, want)
 		}
 	})

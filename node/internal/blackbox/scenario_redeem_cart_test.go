@@ -24,7 +24,8 @@ func onCarts(t *testing.T, scenario func(w *world)) {
 // cartWithCodes returns a revision of order o for the customer c.
 func cartWithCodes(revision uint64, benefits ...*cofferv1.CartBenefit) *cofferv1.HoldOrderRequest {
 	return &cofferv1.HoldOrderRequest{
-		OrderId: "o", Revision: revision, Currency: "BRL", Ttl: durationpb.New(15 * time.Minute), Attributes: map[string]string{"customer": "c"}, Benefits: benefits,
+		OrderId: "o", Revision: revision, Currency: "BRL", Ttl: durationpb.New(15 * time.Minute), Attributes: map[string]string{"customer": "c"},
+		Benefits: benefits, TotalMinor: totalWith(benefits...),
 	}
 }
 
@@ -73,7 +74,7 @@ func TestCartRedeemsCodes(t *testing.T) {
 			w.mustRedeem("SAVE20", "rival 2", "customer", "d")
 			hold(ledger.CodeRefused, [3]int64{0, 1, 0}, codeBenefit("again", "SAVE20", 200))
 			hold("", [3]int64{1, 1, 0}, codeBenefit("a", secretCode, 100))
-			if _, err := w.client.CommitOrder(w.Context(), &cofferv1.CommitOrderRequest{OrderId: "o"}); err != nil {
+			if _, err := w.commitDue("o", "p"); err != nil {
 				w.Fatal(err)
 			}
 			for _, code := range []string{"SHIP", "TYPO"} {

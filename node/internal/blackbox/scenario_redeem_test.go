@@ -123,21 +123,21 @@ func TestCodeReturnsWithItsMoney(t *testing.T) {
 		script string
 		uses   int64
 	}{
-		"release":           {"release coupon:A", 0},
+		"release":           {"release", 0},
 		"expiry":            {"expire", 0},
 		"failed payment":    {"start p; fail p", 0},
 		"cancelled order":   {"fact order_cancelled", 0},
 		"payment":           {"start p; succeed p", 1},
-		"partial refund":    {"start p; succeed p; refund p 4000 coupon:A=40", 1},
-		"full refund":       {"start p; succeed p; refund p 10000 coupon:A=100", 0},
-		"refund undone":     {"start p; succeed p; refund p 10000 coupon:A=100; undo p", 1},
-		"paid after expiry": {"expire; commit coupon:A", 1},
+		"partial refund":    {"start p; succeed p; return coupon:A=40", 1},
+		"full refund":       {"start p; succeed p; return", 0},
+		"refund undone":     {"start p; succeed p; return; undo-return", 1},
+		"paid after expiry": {"expire; commit p", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			onEngine(t, func(w *world) {
 				id := w.singleUse(w.budget("SPRING", 1, 1000, &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}))
-				w.mustRedeem(secretCode, "o")
+				w.holdCart("", 1, codeBenefit("coupon:A", secretCode, 100))
 				w.checkout("SPRING", tc.script)
 				w.expectUses(id, tc.uses)
 				if err := w.redeem(secretCode, "next"); tc.uses == 1 {
@@ -225,9 +225,7 @@ func TestThousandOrdersWithOneCodeOnTwoNodes(t *testing.T) {
 	}
 	first := race("a")
 	w.store.Clock.Advance(time.Second)
-	w.pay("p", first)
-	w.report("p", "", failed)
-	w.ok(nil, w.facts.Settle(t.Context(), "default", first))
+	w.ok(w.client.Release(t.Context(), &cofferv1.ReleaseRequest{OrderId: first, BenefitKey: "coupon:A"}))
 	w.expectUses(id, 0)
 	w.ok(w.client.Commit(t.Context(), commit(race("b"))))
 	w.audit()
@@ -257,11 +255,11 @@ func TestRefundReachesTheGiftCardOnce(t *testing.T) {
 		if got := w.ok(w.client.Reserve(w.Context(), rest)).GetAmountMinor(); got != 4900 {
 			w.Errorf("the card paid %d", got)
 		}
-		w.checkout("", "start p; succeed p")
+		w.ok(w.client.Commit(w.Context(), commit("o")))
 		expectBalance(0, 100)
-		w.checkout("", "refund p 2000 coupon:A=2000")
-		w.report("p", "r-p", succeeded) // the channel repeats its report
-		w.checkout("", "reconcile")
+		for range 2 {
+			w.ok(w.client.Reverse(w.Context(), refund("o", "r", 2000)))
+		}
 		expectBalance(2000, 100)
 		w.expect("card", 5000, 2000, 100, 4900, 2000)
 	})
@@ -274,8 +272,8 @@ func TestOnlyTheCodeIDIsRecorded(t *testing.T) {
 		if events := w.previewCode(secretCode, "c").GetEvents(); len(events) != 1 || events[0].GetEntry().GetCodeId() != id {
 			w.Errorf("the previewed events are %v", events)
 		}
-		w.mustRedeem(secretCode, "o", "customer", "c")
-		w.checkout("SPRING", "start p; succeed p; refund p 10000 coupon:A=100")
+		w.holdCart("", 1, codeBenefit("coupon:A", secretCode, 100))
+		w.checkout("SPRING", "start p; succeed p; return")
 		res, err := w.client.ExplainOrder(w.Context(), "o", "")
 		if err != nil || res.GetReservations()[0].GetCodeId() != id {
 			w.Fatalf("%v, %v", res, err)
@@ -306,7 +304,7 @@ func TestArchivedOrderKeepsItsCode(t *testing.T) {
 	w := newYears(t)
 	id := w.singleUse(w.budget("SPRING", 1, 1000, keepAnHour))
 	w.mustRedeem(secretCode, "o")
-	w.checkout("SPRING", "commit coupon:A")
+	w.ok(w.client.Commit(w.Context(), commit("o")))
 	w.ok(nil, w.archiveAll())
 	w.refused(w.redeem(secretCode, "o"), ledger.Gone)
 	w.refused(w.redeem(secretCode, "next"), ledger.CodeRefused)

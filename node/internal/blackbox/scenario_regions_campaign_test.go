@@ -218,7 +218,7 @@ func TestRefusedCartDrawsFundsButAPreviewDoesNot(t *testing.T) {
 	eu, us := idleInEurope(t)
 	cart := &cofferv1.HoldOrderRequest{
 		OrderId: "o", Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour), Attributes: map[string]string{"home": "us"},
-		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Budget: "SPRING", AmountMinor: 2500}},
+		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Budget: "SPRING", AmountMinor: 2500}}, TotalMinor: new(int64(10000)),
 	}
 
 	before := us.available()

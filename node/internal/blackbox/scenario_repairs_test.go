@@ -23,7 +23,7 @@ import (
 // endings holds the expected resolution of each kind of injected case.
 var endings = map[casefile.Kind]string{
 	casefile.PaidNotCommitted: "settled by a COMMIT", casefile.CommittedNotPaid: "settled by a REVERSE", casefile.HeldTwice: "settled by a REVERSE",
-	casefile.OrphanHold: "settled by a RELEASE", casefile.RefundNotReversed: "settled by a REVERSE", casefile.ReversedNotRefunded: "settled by a REINSTATE",
+	casefile.OrphanHold: "settled by a RELEASE", casefile.RefundNotReversed: "settled by a REVERSE", casefile.ForeignReservation: "settled by a RELEASE",
 	casefile.PaidAfterAll: "seen in the bank", casefile.StateDiffers: "seen in the bank", casefile.MissingThere: "seen in the bank",
 	casefile.EventGap: "its events were restored", casefile.ChainBreak: "a disk was restored", casefile.BalanceDrift: "a disk was restored",
 }
@@ -94,7 +94,7 @@ func (m *repairer) approved(c *cofferv1.Case, reason ledger.Code, id string) {
 	}
 }
 
-// repair applies a case's suggested repair. It skips cases that can only be acknowledged.
+// repair applies a case's suggested repair, or makes the call that its evidence names. It skips cases that can only be acknowledged.
 func (m *repairer) repair(c *cofferv1.Case) {
 	m.Helper()
 	var err error
@@ -109,6 +109,11 @@ func (m *repairer) repair(c *cofferv1.Case) {
 				}
 			}()
 		}
+	case c.GetKind() == casefile.HeldTwice.String():
+		back := &cofferv1.RefundOrderRequest{OrderId: c.GetOrderId(), RefundId: "twice", AmountsMinor: map[string]int64{"b": c.GetAmountMinor()}}
+		_, err = m.ana.RefundOrder(m.ctx, back)
+	case c.GetKind() == casefile.ForeignReservation.String():
+		_, err = m.assistant.Release(m.ctx, &cofferv1.ReleaseRequest{OrderId: c.GetOrderId(), BenefitKey: "r"})
 	case settle != "":
 		m.Errorf("%s wants %q", c.GetCaseId(), settle)
 		return
@@ -121,7 +126,7 @@ func (m *repairer) repair(c *cofferv1.Case) {
 			return
 		}
 		who := m.ana
-		if full.GetRepair().GetCommit() != nil || full.GetRepair().GetRelease() != nil {
+		if full.GetRepair().GetCommitOrder() != nil || full.GetRepair().GetReleaseOrder() != nil {
 			who = m.assistant // these need approval only for propose-only tokens
 		}
 		res, err := who.Execute(m.ctx, []*cofferv1.Command{full.GetRepair()})
@@ -179,6 +184,11 @@ func TestPlantedDifferencesAreMended(t *testing.T) {
 			kinds[c.GetKind()]++
 			if got := (planted{c.GetOrderId(), c.GetBudget(), c.GetAmountMinor()}); m.want[id] != got {
 				t.Errorf("%s is %+v, want %+v: %s", id, got, m.want[id], c.GetEvidence())
+			}
+		}
+		for id := range m.want {
+			if open[id] == nil {
+				t.Errorf("%s is not found", id)
 			}
 		}
 		if len(open) != differences || len(m.want) != differences {

@@ -54,18 +54,20 @@ type storyStep struct {
 	// args holds the words after the verb that are not options, and options the value of each --name or --name=value.
 	args    []string
 	options map[string]string
+	// paidFor holds the revision of each payment that the story has named. All steps share it.
+	paidFor map[string]uint64
 }
 
 // storyVerbs runs each kind of step and describes its response.
 var storyVerbs = map[string]func(*storyStep) (string, error){
 	"hold":    (*storyStep).holdOrder,    // hold BENEFIT... [--net] [--total=N] [--address=TEXT]
-	"commit":  (*storyStep).commitOrder,  // commit [PAYMENT] [--paid]
+	"commit":  (*storyStep).commitOrder,  // commit PAYMENT [--paid] [--amount=N]
 	"release": (*storyStep).releaseOrder, // release
 	"start":   (*storyStep).startPayment, // start PAYMENT [--amount=N] [--waits] [--part=NAME] [--supersedes=PAYMENT]
 	"report":  (*storyStep).reportResult, // report PAYMENT RESULT [--refund=ID] [--amount=N]
-	"return":  (*storyStep).returnMoney,  // return PAYMENT REFUND [BENEFIT=AMOUNT...]: registers a full refund
+	"return":  (*storyStep).returnMoney,  // return PAYMENT REFUND: registers a full refund
 	"fact":    (*storyStep).submitFact,   // fact PAYMENT RESULT
-	"refund":  (*storyStep).refund,       // refund BENEFIT AMOUNT, or refund BENEFIT --line=ID
+	"refund":  (*storyStep).refund,       // refund ID BENEFIT=AMOUNT, refund ID --all, or refund ID --undo
 	"check":   (*storyStep).checkOwnCode, // check CODE
 	"revoke":  (*storyStep).revokeCode,   // revoke CODE
 	"uses":    (*storyStep).codeUses,     // uses CODE
@@ -77,13 +79,16 @@ var storyVerbs = map[string]func(*storyStep) (string, error){
 
 // playStory runs steps that are separated by semicolons. "#N" in a step sets its revision, and "@ID" another order than
 // o. A step must succeed, unless it ends with "-> " and the error code or the description that its response must have.
+// Each revision leaves 100 to pay, and each payment is 100 unless it says otherwise.
 func (w *world) playStory(story string) {
 	w.Helper()
+	paidFor := map[string]uint64{}
 	for i, text := range strings.Split(story, ";") {
 		w.store.Clock.Advance(time.Second)
 		command, want, checked := strings.Cut(text, "->")
 		words := strings.Fields(command)
 		step := w.parseStep(fmt.Sprint("step-", i), words[1:])
+		step.paidFor = paidFor
 		got, err := storyVerbs[words[0]](step)
 		if err != nil {
 			got = string(client.ReasonOf(err))
@@ -126,11 +131,9 @@ func (s *storyStep) amountOf(option string) int64 {
 	return s.number(s.options[option]) * 100
 }
 
-// parseBenefit parses PAYER=AMOUNT or KEY:CODE=AMOUNT. "<=" means up to the amount, 0 means zero-cost, and each
-// "/LINE:AMOUNT" that follows is a line of the quote.
+// parseBenefit parses PAYER=AMOUNT or KEY:CODE=AMOUNT. "<=" means up to the amount, and 0 means zero-cost.
 func (s *storyStep) parseBenefit(word string) *cofferv1.CartBenefit {
-	parts := strings.Split(word, "/")
-	name, amount, _ := strings.Cut(parts[0], "=")
+	name, amount, _ := strings.Cut(word, "=")
 	b := &cofferv1.CartBenefit{AmountMinor: s.number(amount) * 100, ZeroCost: amount == "0"}
 	name, b.UpTo = strings.CutSuffix(name, "<")
 	b.BenefitKey, b.Code, _ = strings.Cut(name, ":")
@@ -143,13 +146,6 @@ func (s *storyStep) parseBenefit(word string) *cofferv1.CartBenefit {
 		b.CodeType = cofferv1.CodeType_CODE_TYPE_GIFT_CARD
 	default:
 		b.CodeType = cofferv1.CodeType_CODE_TYPE_COUPON
-	}
-	if len(parts) > 1 {
-		b.Quote = &cofferv1.Quote{}
-	}
-	for _, line := range parts[1:] {
-		id, share, _ := strings.Cut(line, ":")
-		b.Quote.Lines = append(b.Quote.Lines, &cofferv1.QuoteLine{LineId: id, Quantity: 1, AmountMinor: s.number(share) * 100})
 	}
 	return b
 }
@@ -180,12 +176,26 @@ func (s *storyStep) holdOrder() (string, error) {
 	for _, word := range s.args {
 		req.Benefits = append(req.Benefits, s.parseBenefit(word))
 	}
+
+	req.TotalMinor = totalWith(req.GetBenefits()...)
+	if s.orderOf(s.order).GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_SHIP {
+		*req.TotalMinor += usualDue
+	}
 	return describeOrder(s.client.HoldOrder(s.Context(), req))
+}
+
+// paidRevision returns the revision that the step's payment names: that of the step, that which the payment has named
+// before, or the current one.
+func (s *storyStep) paidRevision() uint64 {
+	payment := s.args[0]
+	s.paidFor[payment] = cmp.Or(s.revision, s.paidFor[payment], s.orderOf(s.order).GetRevision(), 1)
+	return s.paidFor[payment]
 }
 
 func (s *storyStep) commitOrder() (string, error) {
 	return describeOrder(s.client.CommitOrder(s.Context(), &cofferv1.CommitOrderRequest{
-		OrderId: s.order, Revision: s.revision, PaymentId: strings.Join(s.args, ""), Paid: s.given("paid"),
+		OrderId: s.order, Revision: s.paidRevision(), PaymentId: s.args[0], Paid: s.given("paid"),
+		AmountMinor: new(cmp.Or(s.amountOf("amount"), usualDue)),
 	}))
 }
 
@@ -199,14 +209,14 @@ func describePayment(p *cofferv1.Payment) string {
 
 func (s *storyStep) startPayment() (string, error) {
 	req := &cofferv1.StartPaymentRequest{
-		PaymentId: s.args[0], OrderId: s.order, Revision: s.revision, AmountMinor: 100_00, Currency: "BRL", Channel: "acme",
+		PaymentId: s.args[0], OrderId: s.order, Revision: s.paidRevision(), AmountMinor: usualDue, Currency: "BRL", Channel: "acme",
 		NotSent: s.given("waits"), Supersedes: s.options["supersedes"],
 	}
 	if s.given("amount") {
 		req.AmountMinor = s.amountOf("amount")
 	}
 	if s.given("part") {
-		req.Part, req.Parts = s.options["part"], 2
+		req.Part, req.Parts, req.AmountMinor = s.options["part"], 2, usualDue/2
 	}
 	res, err := s.client.StartPayment(s.Context(), req)
 	return fmt.Sprint(describePayment(res.GetPayment()), " #", res.GetPayment().GetRevision()), err
@@ -222,10 +232,6 @@ func (s *storyStep) reportResult() (string, error) {
 
 func (s *storyStep) returnMoney() (string, error) {
 	req := &cofferv1.RefundPaymentRequest{PaymentId: s.args[0], RefundId: s.args[1]}
-	for _, word := range s.args[2:] {
-		b := s.parseBenefit(word)
-		req.Lines = append(req.Lines, &cofferv1.FactLine{BenefitKey: b.GetBenefitKey(), AmountMinor: new(b.GetAmountMinor())})
-	}
 	res, err := s.client.RefundPayment(s.Context(), req)
 	return describePayment(res.GetPayment()), err
 }
@@ -233,26 +239,27 @@ func (s *storyStep) returnMoney() (string, error) {
 func (s *storyStep) submitFact() (string, error) {
 	kind := cofferv1.FactKind_value["FACT_KIND_PAYMENT_"+strings.ToUpper(s.args[1])]
 	f := &cofferv1.NewFact{
-		Source: "shop", EventId: s.id, Kind: cofferv1.FactKind(kind), OrderId: s.order, ReferenceId: s.args[0], Revision: s.revision,
+		Source: "shop", EventId: s.id, Kind: cofferv1.FactKind(kind), OrderId: s.order, ReferenceId: s.args[0], Revision: s.paidRevision(),
+	}
+	if f.GetKind() == paid {
+		f.AmountMinor, f.Currency = new(int64(usualDue)), "BRL"
 	}
 	s.submit(f)
 	err := s.facts.Settle(s.Context(), "default", s.order)
 	stored := s.fact(f)
-	if got := stored.GetFact().GetRevision(); got != s.revision {
-		s.Errorf("the fact has revision %d, want %d", got, s.revision)
+	if got := stored.GetFact().GetRevision(); got != f.GetRevision() {
+		s.Errorf("the fact has revision %d, want %d", got, f.GetRevision())
 	}
 	return strings.TrimPrefix(stored.GetState().String(), "FACT_STATE_"), err
 }
 
 func (s *storyStep) refund() (string, error) {
-	req := &cofferv1.ReverseRequest{OrderId: s.order, BenefitKey: s.args[0], RefundId: s.id}
-	if s.given("line") {
-		req.Lines = []*cofferv1.RefundLine{{LineId: s.options["line"], Quantity: 1}}
-	} else {
-		req.AmountMinor = s.number(s.args[1]) * 100
+	req := &cofferv1.RefundOrderRequest{OrderId: s.order, RefundId: s.args[0], Everything: s.given("all"), Undo: s.given("undo")}
+	if len(s.args) > 1 {
+		b := s.parseBenefit(s.args[1])
+		req.AmountsMinor = map[string]int64{b.GetBenefitKey(): b.GetAmountMinor()}
 	}
-	o, err := s.client.Reverse(s.Context(), req)
-	return fmt.Sprint(reais(o.GetAmountMinor())), err
+	return describeOrder(s.client.RefundOrder(s.Context(), req))
 }
 
 func (s *storyStep) checkOwnCode() (string, error) {

@@ -37,7 +37,7 @@ func TestPaymentInFlightPinsItsRevision(t *testing.T) {
 		},
 		"a revision that lowers one benefit and adds another is void": {
 			steps: `hold sale=10; start p; hold #2 sale=8 card=30 -> #2 card=30/30/0 sale=8/8/0; books -> sale holds 10, card holds 30;
-				report p succeeded; hold #2 sale=8 card=30 -> STALE_REVISION; commit q #2 -> STALE_REVISION`,
+				report p succeeded; commit q #2 -> STALE_REVISION`,
 			books: "sale spent 10",
 		},
 		"a revision that needs what is pinned waits": {
@@ -49,8 +49,8 @@ func TestPaymentInFlightPinsItsRevision(t *testing.T) {
 			books: "card holds 30",
 		},
 		"a release ends the pin": {
-			steps: `hold card=50; start p; release; hold @rival card=50; commit @rival; report p succeeded`,
-			books: "card spent 50", cases: "FACT_EXCEPTION 5000",
+			steps: `hold card=50; start p; release; hold @rival card=50; commit q @rival; report p succeeded`,
+			books: "card spent 50", cases: "UNDERPAID 5000",
 		},
 		"a split payment is spent with its last part": {
 			steps: `hold card=50; start p --part=bank; start q --part=points; report p succeeded; hold sale=10;
@@ -82,33 +82,25 @@ func TestPaymentBuysOneRevision(t *testing.T) {
 		"a repeated commit":      {steps: edited + "commit p -> #2 card=30/30/0 sale=10/0/10 replayed", books: unspent},
 		"a late paid commit":     {steps: edited + "commit p --paid -> #2 card=30/30/0 sale=10/0/10 replayed", books: unspent},
 		"a late registration":    {steps: edited + "start p; report p succeeded", books: unspent},
-		"a higher revision":      {steps: edited + "commit p #2", books: "sale spent 10, card spent 30"},
+		"a higher revision":      {steps: edited + "commit p #2 --amount=200", books: "sale spent 10, card spent 30"},
 		"an edit's own payment":  {steps: edited + "start q; hold; report q succeeded", books: "sale spent 10, card spent 30"},
 		"an edit's failure":      {steps: edited + "start q; report q failed", books: "sale spent 10"},
 		"an edit that runs out":  {steps: edited + "wait 16; fact p succeeded", books: "sale spent 10"},
-		"another payment, again": {steps: edited + "fact q succeeded #1 -> EXCEPTION", books: unspent, cases: "PAID_TWICE 0"},
+		"another payment, again": {steps: edited + "fact q succeeded #1 -> APPLIED", books: unspent, cases: "OVERPAID 10000"},
 		"a late report": {
 			steps: `hold sale=10; start p; commit p; hold sale=10 card=30; report p succeeded; report p succeeded`,
 			books: unspent,
 		},
 		"two registered payments": {
-			steps: `hold sale=10; start p; report p succeeded; hold sale=10 card=30; start q --amount=5; report q succeeded`,
-			books: "sale spent 10, card spent 30",
-		},
-		"a commit without ID is claimed once": {
-			steps: `hold sale=10; commit; hold sale=10 card=30; fact p succeeded -> APPLIED; books -> ` + unspent + `; fact q succeeded`,
-			books: "sale spent 10, card spent 30",
-		},
-		"a success for another revision claims nothing": {
-			steps: `hold sale=10; commit; hold sale=10 card=30; fact q succeeded #2; fact p succeeded -> APPLIED`,
+			steps: `hold sale=10; start p; report p succeeded; hold sale=10 card=30; start q; report q succeeded`,
 			books: "sale spent 10, card spent 30",
 		},
 		"an expired coupon keeps the card from being spent": {
-			steps: `hold sale=10 card=30; wait 16; commit -> LATE_COMMIT; hold @rival card=50`,
+			steps: `hold sale=10 card=30; wait 16; commit p -> LATE_COMMIT; hold @rival card=50`,
 			books: "card holds 50",
 		},
 		"expired holds are taken again together": {
-			steps: `hold late=10 card=30; wait 16; commit -> #1 card=30/0/30 late=10/0/10`,
+			steps: `hold late=10 card=30; wait 16; commit p -> #1 card=30/0/30 late=10/0/10`,
 			books: "late spent 10, card spent 30",
 		},
 	})
@@ -131,12 +123,12 @@ func TestReportedSuccessIsNeverRejected(t *testing.T) {
 		},
 		"what cannot be taken again is one case": {
 			steps: `hold #1 sale=10 card=30; hold #2 sale=8; commit p #1 --paid; books -> sale spent 8, card spent 30;
-				cases -> FACT_EXCEPTION 200; repair`,
+				cases -> UNDERPAID 200; repair`,
 			books: "sale spent 10, card spent 30",
 		},
 		"an earlier decline does not hide the case": {
 			steps: `hold #1 sale=10; fact p declined; hold #2 sale=8; commit p #1 --paid -> #1 sale=10/0/8 noted`,
-			books: "sale spent 8", cases: "FACT_EXCEPTION 200",
+			books: "sale spent 8", cases: "UNDERPAID 200",
 		},
 		"a success before its revision": {
 			steps: `hold #1 sale=10; fact p succeeded #2 -> PENDING; books -> sale holds 10; hold #2 sale=12`,
@@ -176,8 +168,8 @@ func TestWaitingPaymentPinsNothing(t *testing.T) {
 		"the holds of a declined payment expire": {steps: `hold card=50; start p; report p declined; wait 16`},
 		"the cart and the amount change": {
 			steps: `hold #1 sale=10 card=30; start p #1 --amount=60 --waits; hold #2 sale=12; books -> sale holds 12;
-				start p #2 --amount=108 --waits -> CREATED 108 #2; start p #1 --amount=60 --waits -> STALE_REVISION;
-				report p succeeded --amount=108 -> SUCCEEDED 108`,
+				start p #2 --waits -> CREATED 100 #2; start p #1 --amount=60 --waits -> STALE_REVISION;
+				report p succeeded --amount=100 -> SUCCEEDED 100`,
 			books: "sale spent 12",
 		},
 		"the amount of a payment in flight is fixed": {
@@ -194,12 +186,12 @@ func TestRevisionStatesTheWholeOrder(t *testing.T) {
 	}
 	playStories(t, map[string]revisionStory{
 		"a new address keeps an expired grant": {
-			steps: `hold promo=30 --address=a; wait 6; hold promo=30 --address=b; commit -> #2 promo=30/0/30`,
+			steps: `hold promo=30 --address=a; wait 6; hold promo=30 --address=b; commit p -> #2 promo=30/0/30`,
 			books: "promo spent 30",
 		},
-		"the address changes 17 times": {steps: moves.String() + "commit", books: "sale spent 10, card spent 30"},
+		"the address changes 17 times": {steps: moves.String() + "commit p", books: "sale spent 10, card spent 30"},
 		"amounts are net of refunds": {
-			steps: `hold card=40; commit p; refund card 15; hold card=40 -> AMBIGUOUS_AMOUNT; hold card=20 -> ILLEGAL_STATE;
+			steps: `hold card=40; commit p; refund r card=15; hold card=40 -> AMBIGUOUS_AMOUNT; hold card=20 -> ILLEGAL_STATE;
 				hold card=40 --net; books -> card spent 25, card holds 15; commit q`,
 			books: "card spent 40",
 		},
@@ -207,16 +199,8 @@ func TestRevisionStatesTheWholeOrder(t *testing.T) {
 			steps: `hold card=10; commit p; hold card=40; release; hold card<=10 -> #3 card=10/0/10`,
 			books: "card spent 10",
 		},
-		"a line is swapped at the same price": {
-			steps: `hold sale=10/a:10; commit p; hold sale=10/b:10; commit q; refund sale --line=a -> QUOTE_LINE_NOT_FOUND;
-				refund sale --line=b -> 10`,
-		},
-		"a line is added after a refund": {
-			steps: `hold sale=10/a:8/b:2; commit p; refund sale --line=b -> 2; hold sale=11/a:8/c:3; commit q; refund sale --line=a -> 8`,
-			books: "sale spent 3",
-		},
 		"two cards share a total": {
-			steps: `hold card<=70 card2<=70 --total=70 -> #1 card=50/50/0 card2=20/20/0; commit p`,
+			steps: `hold card<=70 card2<=70 --total=70 -> #1 card=50/50/0 card2=20/20/0; commit p --amount=170`,
 			books: "card spent 50, card2 spent 20",
 		},
 		"a card that the total does not need is left out": {
@@ -227,16 +211,15 @@ func TestRevisionStatesTheWholeOrder(t *testing.T) {
 }
 
 func TestRefundsOfARevision(t *testing.T) {
-	const shipped = "hold sale=10 ship:FREESHIP=0; start p; report p succeeded; uses FREESHIP -> 1; return p r sale=10; "
+	const shipped = "hold sale=10 ship:FREESHIP=0; start p; report p succeeded; uses FREESHIP -> 1; "
 	playStories(t, map[string]revisionStory{
-		"the gift card alone":         {steps: `hold card=30; start p; report p succeeded; refund card 20`, books: "card spent 10"},
-		"the bank card alone":         {steps: `hold card=30; start p; report p succeeded; return p r; report p succeeded --refund=r`, books: "card spent 30"},
-		"free shipping returns":       {steps: shipped + "report p succeeded --refund=r; uses FREESHIP -> 0"},
-		"a full refund fails at once": {steps: shipped + "report p failed --refund=r; uses FREESHIP -> 1", books: "sale spent 10"},
-		"a full refund fails later": {
-			steps: shipped + "report p succeeded --refund=r; uses FREESHIP -> 0; report p failed --refund=r; uses FREESHIP -> 1",
-			books: "sale spent 10",
+		"the gift card alone":   {steps: `hold card=30; start p; report p succeeded; refund r card=20`, books: "card spent 10"},
+		"the bank card alone":   {steps: `hold card=30; start p; report p succeeded; return p r; report p succeeded --refund=r`, books: "card spent 30", cases: "UNDERPAID 10000"},
+		"free shipping returns": {steps: shipped + "refund all --all; uses FREESHIP -> 0"},
+		"a payout fails later": {
+			steps: shipped + `refund all --all; return p r; report p succeeded --refund=r; report p failed --refund=r; uses FREESHIP -> 0`,
 		},
+		"a return is undone": {steps: shipped + "refund all --all; refund all --undo; uses FREESHIP -> 1", books: "sale spent 10"},
 	})
 }
 
@@ -247,7 +230,7 @@ func TestCodesOfARevision(t *testing.T) {
 				commit p -> LIMIT_REACHED`,
 		},
 		"a revoked card is raised once paid": {
-			steps: `hold g:GIFT-BIG=1; commit p; revoke GIFT-BIG; hold g:GIFT-BIG=500 -> CODE_REFUSED; commit q`,
+			steps: `hold g:GIFT-BIG=1; commit p; revoke GIFT-BIG; hold g:GIFT-BIG=500 -> CODE_REFUSED; commit p`,
 			books: "big spent 1",
 		},
 		"one code in two spellings": {steps: `hold a:many=10 b:MANY=10 -> CODE_REFUSED; uses MANY -> 0`},

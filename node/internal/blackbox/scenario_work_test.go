@@ -16,17 +16,22 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-func says(kind cofferv1.FactKind, order, ref string, lines ...*cofferv1.FactLine) *cofferv1.NewFact {
-	return &cofferv1.NewFact{Source: "shop", EventId: fmt.Sprint(order, " ", kind, " ", ref), Kind: kind, OrderId: order, ReferenceId: ref, Lines: lines}
+func says(kind cofferv1.FactKind, order, ref string) *cofferv1.NewFact {
+	return &cofferv1.NewFact{Source: "shop", EventId: fmt.Sprint(order, " ", kind, " ", ref), Kind: kind, OrderId: order, ReferenceId: ref}
 }
 
-// line names the coupon in a fact. An amount of 0 is left out, and so stands for the whole hold.
-func line(amount int64) *cofferv1.FactLine {
-	l := &cofferv1.FactLine{BenefitKey: "coupon:A"}
-	if amount != 0 {
-		l.AmountMinor = &amount
-	}
-	return l
+// saysPaid returns the fact that 100.00 were paid for the first revision of an order.
+func saysPaid(order, payment string) *cofferv1.NewFact {
+	f := says(paid, order, payment)
+	f.Revision, f.AmountMinor, f.Currency = 1, new(int64(usualDue)), "BRL"
+	return f
+}
+
+// saysReversed returns the fact that all of a payment has gone back, which returns the order's benefits.
+func saysReversed(order, payment, reversal string) *cofferv1.NewFact {
+	f := says(cofferv1.FactKind_FACT_KIND_PAYMENT_REVERSED, order, reversal)
+	f.PaymentId, f.Wallets = payment, cofferv1.ReversalWallets_REVERSAL_WALLETS_RETURN
+	return f
 }
 
 const (
@@ -63,11 +68,11 @@ func TestFactsTwiceAndOutOfOrder(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		b := w.budget("SPRING", 2, 1000, nil)
-		refund, pay := says(refunded, "o", "r1", line(40)), says(paid, "o", "p1")
+		refund, pay := saysReversed("o", "p1", "r1"), saysPaid("o", "p1")
 		if r := w.submit(refund)[0]; r.GetFact().GetState() != cofferv1.FactState_FACT_STATE_PENDING || r.GetFact().GetReason() == "" {
 			t.Errorf("%v", r)
 		}
-		w.ok(w.client.Reserve(context.Background(), reserve(b, "o", 100)))
+		w.holdMugs(b, "o", 100)
 		var wg sync.WaitGroup
 		var mu sync.Mutex
 		first := 0
@@ -95,11 +100,11 @@ func TestFactsTwiceAndOutOfOrder(t *testing.T) {
 			t.Error(err)
 		}
 		for _, f := range []*cofferv1.NewFact{pay, refund} {
-			if got := w.fact(f); got.GetState() != cofferv1.FactState_FACT_STATE_APPLIED || len(got.GetEffects()) != 1 {
+			if got := w.fact(f); got.GetState() != cofferv1.FactState_FACT_STATE_APPLIED {
 				t.Errorf("%v", got)
 			}
 		}
-		w.expect(b, 1000, 940, 0, 100, 40)
+		w.expect(b, 1000, 1000, 0, 100, 100)
 		if es := w.entries(b); es[cofferv1.EntryType_ENTRY_TYPE_COMMIT] != 1 || es[cofferv1.EntryType_ENTRY_TYPE_REVERSE] != 1 {
 			t.Errorf("entries %v", es)
 		}
@@ -119,8 +124,8 @@ func TestTwoWorkScanners(t *testing.T) {
 		const orders = 30
 		var jobs []*cofferv1.NewJob
 		for i := range orders {
-			w.submit(says(paid, fmt.Sprint("o", i), "p"), says(refunded, fmt.Sprint("o", i), "r", line(4)))
-			w.ok(w.client.Reserve(ctx, reserve(b, fmt.Sprint("o", i), 10)))
+			w.submit(saysPaid(fmt.Sprint("o", i), "p"), saysReversed(fmt.Sprint("o", i), "p", "r"))
+			w.holdMugs(b, fmt.Sprint("o", i), 10)
 			jobs = append(jobs, &cofferv1.NewJob{JobId: fmt.Sprint("j", i)})
 		}
 		if _, err := w.client.Enqueue(ctx, "q", jobs...); err != nil {
@@ -139,7 +144,7 @@ func TestTwoWorkScanners(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		w.expect(b, 100_000, 100_000-6*orders, 0, 10*orders, 4*orders)
+		w.expect(b, 100_000, 100_000, 0, 10*orders, 10*orders)
 		a, z := w.work.Status(ctx), other.Status(ctx)
 		if a.Lapsed+z.Lapsed < orders || a.Facts.Pending != 0 || a.Facts.Applied != 2*orders || a.Facts.Exceptions != 0 || a.OldestPending != 0 {
 			t.Errorf("%+v and %+v", a, z)
@@ -166,10 +171,10 @@ func TestFactFloodStarvesNobody(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range 20 {
-			w.submit(says(paid, fmt.Sprint("flood", i), "p", line(0)))
+			w.submit(saysPaid(fmt.Sprint("flood", i), "p"))
 		}
 		quiet := w.client.ForTenant("zz")
-		if _, err := quiet.SubmitFacts(ctx, says(paid, "one", "p", line(0))); err != nil {
+		if _, err := quiet.SubmitFacts(ctx, saysPaid("one", "p")); err != nil {
 			t.Fatal(err)
 		}
 		w.store.Clock.Advance(25 * time.Hour)
@@ -247,16 +252,23 @@ func TestDeliveringAgainMovesNothing(t *testing.T) {
 	})
 }
 
-// S4 with facts: a payment after expiry is either counted or becomes an exception that an operator closes.
+// S4 with facts: a payment after expiry is never lost. An order gets a case, and the fact of a reservation becomes an
+// exception that an operator closes.
 func TestPaymentFactAfterTheSweep(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
 		b := w.budget("SPRING", 1, 1000, nil)
-		w.ok(w.client.Reserve(ctx, reserve(b, "o", 100)))
+		w.holdMugs(b, "o", 100)
+		w.ok(w.client.Reserve(ctx, reserve(b, "reserved", 100)))
 		w.expire(16 * time.Minute)
-		pay := says(paid, "o", "p1")
-		if r := w.submit(pay)[0].GetFact(); r.GetState() != cofferv1.FactState_FACT_STATE_EXCEPTION || r.GetCode() != string(ledger.LateCommitRejected) {
+		w.submit(saysPaid("o", "p0"))
+		if cases := w.stakes(); cases != "UNDERPAID 100" {
+			t.Errorf("the cases are %q", cases)
+		}
+
+		pay := saysPaid("reserved", "p1")
+		if r := w.submit(pay)[0].GetFact(); r.GetState() != cofferv1.FactState_FACT_STATE_EXCEPTION {
 			t.Errorf("%v", r)
 		}
 		if _, err := w.client.ResolveFact(ctx, "shop", pay.GetEventId(), ""); client.ReasonOf(err) != ledger.InvalidArgument {
@@ -270,7 +282,7 @@ func TestPaymentFactAfterTheSweep(t *testing.T) {
 		}
 		w.expect(b, 1000, 1000, 0, 0, 0)
 		res, err := w.client.SubmitFacts(ctx, says(refunded, "o", "r"), &cofferv1.NewFact{Source: "shop"})
-		if err != nil || res[0].GetError().GetField() != "facts[0].lines" || res[1].GetError().GetField() != "facts[1].event_id" {
+		if err != nil || res[0].GetError().GetField() != "facts[0].amount_minor" || res[1].GetError().GetField() != "facts[1].event_id" {
 			t.Errorf("%v %v", res, err)
 		}
 	})

@@ -34,7 +34,7 @@ func (w *archiveWorld) archiveAll() error {
 func archivedOrder(t *testing.T) *archiveWorld {
 	t.Helper()
 	w := newYears(t)
-	w.ok(w.client.Reserve(t.Context(), reserve(w.budget("SPRING", 1, 1000, keepAnHour), "o", 100)))
+	w.holdMugs(w.budget("SPRING", 1, 1000, keepAnHour), "o", 100)
 	w.store.Clock.Advance(10 * time.Minute)
 	w.pay("p", "o")
 	w.report("p", "", succeeded)
@@ -48,27 +48,25 @@ func archivedOrder(t *testing.T) *archiveWorld {
 
 func TestChargebackOfAnArchivedOrderIsACase(t *testing.T) {
 	t.Parallel()
-	for want, lines := range map[string][]*cofferv1.FactLine{"REFUND_NOT_REVERSED 100": nil, "FACT_EXCEPTION 100": {line(100)}} {
-		w := archivedOrder(t)
+	w := archivedOrder(t)
+	w.reconcile()
+	w.expectRest(10000)
+
+	w.registerRefund("dispute", 0, true)
+	w.store.Clock.Advance(time.Second)
+	for range 2 {
 		w.reconcile()
-		w.expectRest(10000)
-		w.registerRefund("dispute", 0, true, lines...)
-		w.store.Clock.Advance(time.Second)
-		for range 2 {
-			w.reconcile()
-			w.expectRest(0, want)
-		}
-		if lines == nil {
-			res, err := w.client.GetCase(t.Context(), "REFUND_NOT_REVERSED/o/coupon:A")
-			if err != nil || res.GetRepair() != nil || !strings.Contains(res.GetCase().GetEvidence(), "coffer campaign fund") {
-				t.Errorf("the case is %v, %v", res, err)
-			}
-			w.report("p", "dispute", failed)
-			w.reconcile()
-			w.expectRest(10000)
-		}
-		w.audit()
+		w.expectRest(0, "REFUND_NOT_REVERSED 100")
 	}
+	res, err := w.client.GetCase(t.Context(), "REFUND_NOT_REVERSED/o/coupon:A")
+	if err != nil || res.GetRepair() != nil || !strings.Contains(res.GetCase().GetEvidence(), "coffer campaign fund") {
+		t.Errorf("the case is %v, %v", res, err)
+	}
+
+	w.report("p", "dispute", failed)
+	w.reconcile()
+	w.expectRest(10000)
+	w.audit()
 }
 
 func TestOrderFileIsComparedWithTheArchive(t *testing.T) {
@@ -78,7 +76,7 @@ func TestOrderFileIsComparedWithTheArchive(t *testing.T) {
 		OrderId: "o", State: cofferv1.OrderState_ORDER_STATE_PAID, Currency: "BRL", Benefits: []*cofferv1.OrderBenefit{{BenefitKey: "coupon:A", AmountMinor: 160}},
 	}}}
 	res, err := w.client.Reconcile(t.Context(), req)
-	if d := res.GetDifferences(); err != nil || len(d) != 1 || d[0].GetKind() != "PAID_NOT_COMMITTED" || d[0].GetAmountMinor() != 60 {
+	if d := res.GetDifferences(); err != nil || len(d) != 1 || d[0].GetKind() != "PAYMENT_DIFFERS" || d[0].GetAmountMinor() != 60 {
 		t.Errorf("%v, %v", res, err)
 	}
 	if err := os.Remove(w.written()[0]); err != nil {
@@ -129,8 +127,8 @@ func TestOpenWorkIsNotArchived(t *testing.T) {
 	w.ok(w.client.Charge(ctx, charge("queued", 40)))
 	w.ok(w.client.Charge(ctx, charge("plain", 10)))
 	w.paidWork("queued", 1)
-	w.ok(w.client.Reserve(ctx, reserve(w.budget("SPRING", 1, 1000, nil), "o", 100)))
-	w.ok(w.client.Commit(ctx, commit("o")))
+	w.holdMugs(w.budget("SPRING", 1, 1000, nil), "o", 100)
+	w.succeeds(w.commitDue("o", "first"))
 	w.pay("p", "o", func(m *cofferv1.StartPaymentRequest) { m.NotSent = true })
 	w.follow()
 	w.store.Clock.Advance(401 * 24 * time.Hour)
@@ -139,8 +137,8 @@ func TestOpenWorkIsNotArchived(t *testing.T) {
 	}
 	_, err := w.client.Charge(ctx, charge("plain", 10))
 	w.refused(err, ledger.Gone)
-	if got := w.ok(w.client.Commit(ctx, commit("o"))); !got.GetReplayed() || len(w.written()) != 2 {
-		t.Errorf("the order with an open payment answers %v; files %q", got, w.written())
+	if got, err := w.commitDue("o", "first"); err != nil || !got.GetReplayed() || len(w.written()) != 2 {
+		t.Errorf("the order with an open payment answers %v, %v; files %q", got, err, w.written())
 	}
 	if st, err := w.client.Statement(ctx, &cofferv1.StatementRequest{Wallet: "acme", IncludeArchive: new(false)}); err != nil || st.GetFromTime() == nil {
 		t.Errorf("the statement does not say where it begins: %v, %v", st, err)

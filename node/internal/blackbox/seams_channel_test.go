@@ -50,9 +50,9 @@ func (w *world) importRows(rows ...statementRow) string {
 }
 
 // registerRefund registers a refund or a chargeback of payment p.
-func (w *world) registerRefund(id string, amount int64, chargeback bool, lines ...*cofferv1.FactLine) *cofferv1.RefundPaymentResponse {
+func (w *world) registerRefund(id string, amount int64, chargeback bool) *cofferv1.RefundPaymentResponse {
 	w.Helper()
-	res, err := w.client.RefundPayment(w.Context(), &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: id, AmountMinor: partOrAll(amount), Chargeback: chargeback, Lines: lines})
+	res, err := w.client.RefundPayment(w.Context(), &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: id, AmountMinor: partOrAll(amount), Chargeback: chargeback})
 	if err != nil {
 		w.Fatal(err)
 	}
@@ -86,7 +86,17 @@ func (w *world) expectRest(rest int64, cases ...string) {
 	}
 }
 
-// A statement and the shop report refunds of 30.00, each with a benefit of 0.30, in either order.
+// expectKept checks the remaining amount of payment p, and that its order has a case for all that has gone back.
+func (w *world) expectKept(rest int64) {
+	w.Helper()
+	if rest == usualDue {
+		w.expectRest(rest)
+	} else {
+		w.expectRest(rest, fmt.Sprint("UNDERPAID ", usualDue-rest))
+	}
+}
+
+// A statement and the shop report refunds of 30.00, in either order. The order counts the same money.
 func TestRefundCountsOncePerEvent(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -96,49 +106,49 @@ func TestRefundCountsOncePerEvent(t *testing.T) {
 		return func(w *world) { w.reportWithRef(id, result, ref) }
 	}
 	refund := func(id string, result cofferv1.PaymentResult, ref string) func(*world) {
-		return func(w *world) { w.registerRefund(id, 3000, false, line(30)); w.reportWithRef(id, result, ref) }
+		return func(w *world) { w.registerRefund(id, 3000, false); w.reportWithRef(id, result, ref) }
 	}
-	dispute := func(w *world) { w.registerRefund("d", 3000, true, line(30)) }
+	dispute := func(w *world) { w.registerRefund("d", 3000, true) }
 	type steps = []func(*world)
 	for name, tc := range map[string]struct {
-		steps          steps
-		rest, reversed int64
+		steps steps
+		rest  int64
 	}{
-		"statement first":              {steps{debit(""), refund("r", succeeded, "")}, 7000, 30},
-		"shop first":                   {steps{refund("r", succeeded, ""), debit("")}, 7000, 30},
-		"same reference":               {steps{debit("a"), refund("r", succeeded, "a"), refund("r", succeeded, "a")}, 7000, 30},
-		"other reference":              {steps{debit("a"), refund("r", succeeded, "b")}, 4000, 30},
-		"other reference, shop first":  {steps{refund("r", succeeded, "b"), debit("a")}, 4000, 30},
-		"other reference, both booked": {steps{debit("a"), refund("r", succeeded, "b"), debit("b")}, 4000, 30},
-		"two, reported in reverse":     {steps{debit("a"), debit("b"), refund("r", succeeded, "b"), refund("s", succeeded, "a")}, 4000, 60},
-		"second one booked later":      {steps{debit("a"), refund("r", succeeded, ""), debit("b")}, 4000, 30},
-		"second one fails":             {steps{debit(""), refund("r", failed, "")}, 7000, 0},
-		"bounces":                      {steps{debit(""), refund("r", succeeded, ""), report("r", failed, ""), book(statementRow{amount: 3000, day: 1})}, 10000, 0},
-		"references of a bank":         {steps{book(statementRow{amount: 10000, ref: "bank-1"}), debit("bank-2"), refund("r", succeeded, "a")}, 7000, 30},
-		"reference of the payment":     {steps{refund("r", succeeded, "a"), debit("ch")}, 7000, 30},
-		"named":                        {steps{book(statementRow{amount: -3000, refund: "r"}), refund("s", succeeded, ""), refund("r", succeeded, "")}, 4000, 60},
-		"named, shop first":            {steps{refund("s", succeeded, ""), book(statementRow{amount: -3000, refund: "r"})}, 4000, 30},
-		"id like a placeholder's":      {steps{refund("statement:1", succeeded, ""), debit(""), dispute}, 4000, 60},
-		"with and without reference":   {steps{debit(""), debit("a"), debit(""), debit("a")}, 7000, 0},
-		"dispute won":                  {steps{dispute, book(statementRow{amount: 3000, day: 2}, statementRow{amount: -3000, day: 1})}, 10000, 0},
-		"dispute won, imported first":  {steps{dispute, book(statementRow{amount: 3000, day: 2}), debit("")}, 10000, 0},
+		"statement first":              {steps{debit(""), refund("r", succeeded, "")}, 7000},
+		"shop first":                   {steps{refund("r", succeeded, ""), debit("")}, 7000},
+		"same reference":               {steps{debit("a"), refund("r", succeeded, "a"), refund("r", succeeded, "a")}, 7000},
+		"other reference":              {steps{debit("a"), refund("r", succeeded, "b")}, 4000},
+		"other reference, shop first":  {steps{refund("r", succeeded, "b"), debit("a")}, 4000},
+		"other reference, both booked": {steps{debit("a"), refund("r", succeeded, "b"), debit("b")}, 4000},
+		"two, reported in reverse":     {steps{debit("a"), debit("b"), refund("r", succeeded, "b"), refund("s", succeeded, "a")}, 4000},
+		"second one booked later":      {steps{debit("a"), refund("r", succeeded, ""), debit("b")}, 4000},
+		"second one fails":             {steps{debit(""), refund("r", failed, "")}, 7000},
+		"bounces":                      {steps{debit(""), refund("r", succeeded, ""), report("r", failed, ""), book(statementRow{amount: 3000, day: 1})}, 10000},
+		"references of a bank":         {steps{book(statementRow{amount: 10000, ref: "bank-1"}), debit("bank-2"), refund("r", succeeded, "a")}, 7000},
+		"reference of the payment":     {steps{refund("r", succeeded, "a"), debit("ch")}, 7000},
+		"named":                        {steps{book(statementRow{amount: -3000, refund: "r"}), refund("s", succeeded, ""), refund("r", succeeded, "")}, 4000},
+		"named, shop first":            {steps{refund("s", succeeded, ""), book(statementRow{amount: -3000, refund: "r"})}, 4000},
+		"id like a placeholder's":      {steps{refund("statement:1", succeeded, ""), debit(""), dispute}, 4000},
+		"with and without reference":   {steps{debit(""), debit("a"), debit(""), debit("a")}, 7000},
+		"dispute won":                  {steps{dispute, book(statementRow{amount: 3000, day: 2}, statementRow{amount: -3000, day: 1})}, 10000},
+		"dispute won, imported first":  {steps{dispute, book(statementRow{amount: 3000, day: 2}), debit("")}, 10000},
 		"bounced and sent again": {steps{
 			refund("r", succeeded, ""), report("r", failed, ""), refund("s", succeeded, ""),
 			debit(""), book(statementRow{amount: 3000, day: 1}), book(statementRow{amount: -3000, day: 2}),
-		}, 7000, 30},
+		}, 7000},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			onEngine(t, func(w *world) {
 				b := w.budget("SPRING", 1, 1000, nil)
-				w.ok(w.client.Reserve(w.Context(), reserve(b, "o", 100)))
+				w.holdMugs(b, "o", 100)
 				w.pay("p", "o")
 				w.reportWithRef("", succeeded, "ch")
 				for _, step := range tc.steps {
 					step(w)
 				}
-				w.expectRest(tc.rest)
-				w.expect(b, 1000, 900+tc.reversed, 0, 100, tc.reversed)
+				w.expectKept(tc.rest)
+				w.expect(b, 1000, 900, 0, 100, 0)
 			})
 		})
 	}
@@ -162,18 +172,18 @@ func TestReversalRowsOfAStatement(t *testing.T) {
 	for name, tc := range map[string]struct {
 		rows             []statementRow
 		standings, state string
-		rest, spent      int64
+		rest             int64
 	}{
-		"charge failure":  {[]statementRow{charge, {amount: -10000, day: 1, ref: "f"}}, "APPLIED APPLIED", "REVOKED", 0, 0},
-		"partial capture": {[]statementRow{charge, {amount: -2000, day: 1, ref: "c"}}, "APPLIED APPLIED", "SUCCEEDED", 8000, 100},
-		"dispute won":     {[]statementRow{{amount: 10000, day: 2, ref: "w"}, {amount: -10000, day: 1, ref: "d"}, charge}, "APPLIED APPLIED APPLIED", "SUCCEEDED", 10000, 100},
-		"two refunds":     {[]statementRow{charge, {amount: -1000, ref: "m-1"}, {amount: -1000, ref: "m-2"}}, "APPLIED APPLIED APPLIED", "SUCCEEDED", 8000, 100},
+		"charge failure":  {[]statementRow{charge, {amount: -10000, day: 1, ref: "f"}}, "APPLIED APPLIED", "REVOKED", 0},
+		"partial capture": {[]statementRow{charge, {amount: -2000, day: 1, ref: "c"}}, "APPLIED APPLIED", "SUCCEEDED", 8000},
+		"dispute won":     {[]statementRow{{amount: 10000, day: 2, ref: "w"}, {amount: -10000, day: 1, ref: "d"}, charge}, "APPLIED APPLIED APPLIED", "SUCCEEDED", 10000},
+		"two refunds":     {[]statementRow{charge, {amount: -1000, ref: "m-1"}, {amount: -1000, ref: "m-2"}}, "APPLIED APPLIED APPLIED", "SUCCEEDED", 8000},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			onEngine(t, func(w *world) {
 				b := w.budget("SPRING", 1, 1000, nil)
-				w.ok(w.client.Reserve(w.Context(), reserve(b, "o", 100)))
+				w.holdMugs(b, "o", 100)
 				w.pay("p", "o")
 				w.report("p", "", unknown)
 				if got := w.importRows(tc.rows...); got != tc.standings {
@@ -182,8 +192,8 @@ func TestReversalRowsOfAStatement(t *testing.T) {
 				if ref := w.payment("p", tc.state).GetPayment().GetChannelReference(); ref != "ch" {
 					w.Errorf("the payment's reference is %q", ref)
 				}
-				w.expectRest(tc.rest)
-				w.expect(b, 1000, 1000-tc.spent, 0, tc.spent, 0)
+				w.expectKept(tc.rest)
+				w.expect(b, 1000, 900, 0, 100, 0)
 			})
 		})
 	}
@@ -251,22 +261,22 @@ func TestEarlyNoticesAreApplied(t *testing.T) {
 	steps := map[byte]func(*world){
 		's': func(w *world) { w.pay("p", "o") },
 		'p': func(w *world) { w.report("p", "", succeeded) },
-		'r': func(w *world) { w.registerRefund("r", 3000, false, line(30)) },
+		'r': func(w *world) { w.registerRefund("r", 3000, false) },
 		'd': func(w *world) { w.report("p", "r", succeeded) },
-		'c': func(w *world) { w.registerRefund("c", 2000, true, line(20)) },
+		'c': func(w *world) { w.registerRefund("c", 2000, true) },
 	}
 	for _, order := range []string{"sprdc", "psrdc", "cdrps", "ccddrrpps", "scrdp", "spdrc", "dcsrp"} {
 		t.Run(order, func(t *testing.T) {
 			t.Parallel()
 			onEngine(t, func(w *world) {
 				b := w.budget("SPRING", 1, 1000, nil)
-				w.ok(w.client.Reserve(w.Context(), reserve(b, "o", 100)))
+				w.holdMugs(b, "o", 100)
 				for i := range len(order) {
 					steps[order[i]](w)
 				}
 				w.payment("p", "SUCCEEDED")
-				w.expectRest(5000)
-				w.expect(b, 1000, 950, 0, 100, 50)
+				w.expectKept(5000)
+				w.expect(b, 1000, 900, 0, 100, 0)
 			})
 		})
 	}

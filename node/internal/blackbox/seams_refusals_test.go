@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
@@ -134,14 +135,9 @@ func TestCaseOfAFactHasItsOrdersCurrency(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, storetest.New(t))
 	w.budget("spring", 1, 10000, nil)
-	w.ok(w.client.Reserve(t.Context(), reserve("spring", "o1", 1000)))
-	w.ok(w.client.Commit(t.Context(), commit("o1")))
-	if _, err := w.client.SubmitFacts(t.Context(), &cofferv1.NewFact{
-		Source: "shop", EventId: "e1", Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: "o1", ReferenceId: "p2",
-		Lines: []*cofferv1.FactLine{{BenefitKey: "coupon:A", AmountMinor: new(int64(1500))}},
-	}); err != nil {
-		t.Fatal(err)
-	}
+	w.holdMugs("spring", "o1", 1500)
+	w.expire(16 * time.Minute)
+	w.submit(saysPaid("o1", "p"))
 	list, err := w.client.ListCases(t.Context(), &cofferv1.ListCasesRequest{})
 	if err != nil || len(list.GetCases()) != 1 {
 		t.Fatalf("%v, %v", list, err)

@@ -90,16 +90,16 @@ func resultOf(truth bool) cofferv1.PaymentResult {
 // buy simulates a purchase and the channel's immediate reports.
 func (s *simulation) buy(ctx context.Context, i int) error {
 	order, id, c := fmt.Sprint("o-", i), fmt.Sprint("p-", i), s.w.client
-	if _, err := c.Reserve(ctx, reserve("SPRING", order, 100)); err != nil {
+	if _, err := c.HoldOrder(ctx, orderWith("SPRING", order, 100)); err != nil {
 		return err
 	}
-	req := &cofferv1.StartPaymentRequest{PaymentId: id, OrderId: order, AmountMinor: 10000, Currency: "BRL", Channel: "acme"}
+	req := &cofferv1.StartPaymentRequest{PaymentId: id, OrderId: order, Revision: 1, AmountMinor: 10000, Currency: "BRL", Channel: "acme"}
 	if _, err := c.StartPayment(ctx, req); err != nil {
 		return err
 	}
 	switch heard := dice("heard", i) % 5; {
 	case s.twice(i):
-		again := &cofferv1.StartPaymentRequest{PaymentId: fmt.Sprint("q-", i), OrderId: order, AmountMinor: 10000, Currency: "BRL", Channel: "acme", Supersedes: id}
+		again := &cofferv1.StartPaymentRequest{PaymentId: fmt.Sprint("q-", i), OrderId: order, Revision: 1, AmountMinor: 10000, Currency: "BRL", Channel: "acme", Supersedes: id}
 		if _, err := c.StartPayment(ctx, again); err != nil {
 			return err
 		}
@@ -126,7 +126,8 @@ func (s *simulation) hearLate(ctx context.Context, i int) error {
 	return s.reports(ctx, fmt.Sprint("p-", i), "", succeeded)
 }
 
-// refund makes the requested partial refunds, and refunds double payments in full.
+// refund makes the requested partial refunds, and refunds double payments in full. Three mugs come back for each partial
+// refund that will succeed.
 func (s *simulation) refund(ctx context.Context, i int) error {
 	if s.twice(i) && s.paid(i) {
 		_, err := s.w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: fmt.Sprint("q-", i), RefundId: fmt.Sprint("twice-", i)})
@@ -135,8 +136,14 @@ func (s *simulation) refund(ctx context.Context, i int) error {
 	if !s.wantsRefund(i) {
 		return nil
 	}
+	if s.refunded(i) {
+		if _, err := s.w.client.RefundOrder(ctx, returnOfMugs(fmt.Sprint("o-", i), "mugs", 3)); err != nil {
+			return err
+		}
+	}
+
 	id, refund := fmt.Sprint("p-", i), fmt.Sprint("r-", i)
-	if _, err := s.w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: id, RefundId: refund, AmountMinor: new(int64(3000)), Lines: []*cofferv1.FactLine{line(30)}}); err != nil {
+	if _, err := s.w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: id, RefundId: refund, AmountMinor: new(int64(3000))}); err != nil {
 		return err
 	}
 	return s.reports(ctx, id, refund, []cofferv1.PaymentResult{unknown, resultOf(s.refunded(i))}[dice("heard of refund", i)%2])

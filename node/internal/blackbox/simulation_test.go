@@ -52,11 +52,11 @@ func TestChannelSimulation(t *testing.T) {
 	s.each("buy", s.orders, s.buy)
 	s.days(8)
 	s.each("hear late", s.orders, s.hearLate)
-	s.cases(func(i int) string {
+	s.cases(func(i int) []string {
 		if s.twice(i) && s.paid(i) {
-			return fmt.Sprintf("PART_PAID_TWICE p-%d", i)
+			return []string{fmt.Sprint("PART_PAID_TWICE o-", i), fmt.Sprint("OVERPAID o-", i)}
 		}
-		return ""
+		return nil
 	})
 	s.each("refund", s.orders, s.refund)
 	s.days(8)
@@ -72,7 +72,12 @@ func TestChannelSimulation(t *testing.T) {
 	})
 	s.each("hear of disputes", s.orders, s.hearOfDispute)
 	s.days(1)
-	s.cases(func(int) string { return "" })
+	s.cases(func(i int) []string {
+		if s.disputed(i) {
+			return []string{fmt.Sprint("UNDERPAID o-", i)}
+		}
+		return nil
+	})
 	s.compare(budget, funds, net)
 	s.w.audit()
 	t.Logf("%d orders, %d questions, power was cut %d times", s.orders, s.asked.Load(), s.cuts)
@@ -198,13 +203,11 @@ func (s *simulation) days(n int) {
 }
 
 // cases checks the open cases against the expected ones.
-func (s *simulation) cases(of func(i int) string) {
+func (s *simulation) cases(of func(i int) []string) {
 	s.Helper()
 	var want, got []string
 	for i := range s.orders {
-		if c := of(i); c != "" {
-			want = append(want, c)
-		}
+		want = append(want, of(i)...)
 	}
 	for req := (&cofferv1.ListCasesRequest{PageSize: 1000}); ; {
 		res, err := s.w.client.ListCases(context.Background(), req)
@@ -213,7 +216,7 @@ func (s *simulation) cases(of func(i int) string) {
 		}
 		for _, c := range res.GetCases() {
 			if c.GetCloseTime() == nil && c.GetKind() != "STUCK_UNKNOWN" {
-				got = append(got, c.GetKind()+" "+c.GetSubject())
+				got = append(got, c.GetKind()+" "+c.GetOrderId())
 			}
 		}
 		if req.PageToken = res.GetNextPageToken(); req.PageToken == "" {

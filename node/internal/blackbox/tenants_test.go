@@ -241,10 +241,14 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 		out["customer"] = "c-1"
 	case "ReversePayment":
 		out["reversal_id"], out["wallets"] = "back", "REVERSAL_WALLETS_KEEP"
+	case "StartPayment":
+		out["order_id"] = "o-2" // o-1 has a reservation, which takes no payment
 	case "HoldOrder":
 		out["revision"] = 2 // HoldCart has made the first
+		out["total_minor"] = 1000
 	case "RefundOrder":
 		out["everything"] = true
+		delete(out, "payment_id")
 	case "ImportCodes":
 		out["rows"] = []any{map[string]any{"code": "NEW"}}
 	case "SetPlan", "EndPlan":

@@ -83,7 +83,9 @@ func (w *largeTeam) settlement() ledger.Command {
 // buy pays 70 for an order of the member "buyer".
 func (w *largeTeam) buy() {
 	key := ledger.OrderKey{Tenant: "t1", Order: "order"}
-	cart := &ledger.OrderCommand{Revision: 1, Benefits: []ledger.CartBenefit{{Key: "credit", Budget: w.wallet, Wallet: true, Amount: 70, Currency: "BRL"}}}
+	cart := &ledger.OrderCommand{Revision: 1, Total: new(int64(70)), Lines: oneLine(70), Currency: "BRL", Benefits: []ledger.CartBenefit{
+		{Key: "credit", Budget: w.wallet, Wallet: true, Amount: 70, Currency: "BRL"},
+	}}
 	for _, c := range []ledger.Command{
 		{Op: ledger.OpHoldOrder, Key: key, TTL: time.Hour, Order: cart, Attributes: []ledger.Attribute{{Name: "member", Value: "buyer"}}},
 		{Op: ledger.OpCommitOrder, Key: key, ID: "payment", Order: &ledger.OrderCommand{Revision: 1, Paid: true}},

@@ -134,7 +134,7 @@ func (m *mall) checkOut(from, to int) {
 	key := func(i int) ledger.OrderKey { return ledger.OrderKey{Tenant: "t1", Order: fmt.Sprint("o-", i)} }
 	for revision := range int64(2) {
 		m.each(from, to, func(i int) ledger.Command {
-			cart := &ledger.OrderCommand{Revision: uint64(revision + 1), Benefits: []ledger.CartBenefit{
+			cart := &ledger.OrderCommand{Revision: uint64(revision + 1), Total: new(int64(100)), Lines: oneLine(100), Currency: "BRL", Benefits: []ledger.CartBenefit{
 				{Key: "coupon", Budget: storetest.Budget("spring"), Amount: 10 + revision, Currency: "BRL"},
 				{Key: "credit", Budget: storetest.Budget(walletNumber(i)), Wallet: true, Amount: 20 + revision, Currency: "BRL"},
 			}}
