@@ -41,7 +41,7 @@ func wantError(t *testing.T, err error, text string) {
 var purchase = []string{
 	"campaign create A --currency USD",
 	"campaign fund A --amount 100 --key a",
-	"order hold o --revision 1 --benefit a,budget=A,amount=10",
+	"order hold o --revision 1 --total 90 --benefit a,budget=A,amount=10",
 	"order commit o --payment p",
 }
 
@@ -103,11 +103,12 @@ func TestMistakesFail(t *testing.T) {
 
 func TestNoticesARefundThatNobodyAskedFor(t *testing.T) {
 	withScript(t, func(s *script) {
-		s.must(s.try(purchase...))
+		s.must(s.try(purchase[:2]...))
+		s.must(s.try("order reserve o a --budget A --amount 10", "order commit o a"))
 
 		key := ledger.OrderKey{Tenant: tenant, Order: "o", Benefit: "a"}
 		s.secretly(ledger.Command{Op: ledger.OpReverse, Key: key, ID: "unasked", Amount: 1})
-		wantError(s.t, s.try("order refund o --refund r --benefit a=4"), "returned 401 minor units, and refunds account for 400")
+		wantError(s.t, s.try("order refund o a --refund r --amount 4"), "returned 401 minor units, and refunds account for 400")
 	})
 }
 
