@@ -79,6 +79,14 @@ func (pg Progress) covers(cover *Refund, benefit *ledger.Reservation) bool {
 		return false
 	}
 
+	// A coupon has got 2 back by amount, and then everything has come back. If the undo spent the 2 again, the order would
+	// owe them in money, although the customer has never paid them.
+	undoesAmounts := r.Undone && r.Return == nil && len(r.Request.Amounts) > 0
+	if undoesAmounts && cover.Return != nil && cover.Request.Everything {
+		paid, _ := pg.history.Payments.LastPurchase()
+		return cover.Revision == paid
+	}
+
 	// The reversal of one of several payments says nothing about the refunds of the others.
 	ofWholeOrder := r.Request.Everything && r.Scope == WholeOrder
 	if cover.Scope != WholeOrder && r.Request.Payment != "" && !ofWholeOrder {

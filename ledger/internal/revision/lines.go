@@ -191,6 +191,18 @@ func (l Lines) refundedByAmount(benefit string) (sum int64) {
 	return sum
 }
 
+// undoneAmounts returns the refunds by amount that were undone since the revision was held. An edit of 12 leaves out the 2
+// that a coupon has got back. Their undo raises it to 14, or the coupon would pay 2 of what the customer has to.
+func (l Lines) undoneAmounts() (sum int64) {
+	b := l.revision.Basket
+	for column, refunded := range b.Refunded {
+		if p := b.Payers[column]; refunded > 0 && p.Kind != basket.Points {
+			sum += max(0, refunded-l.refundedByAmount(p.Benefit))
+		}
+	}
+	return sum
+}
+
 // spentOnLines returns what a benefit has really spent, other than on fees. A chargeback makes it less than its share.
 func (l Lines) spentOnLines(benefit string) int64 {
 	res := l.standing.Benefits.Get(benefit)
@@ -245,6 +257,8 @@ func (l Lines) figures() account.Returns {
 			f.InMoney += r.InMoney(l.revision.Price.Currency)
 		}
 	}
+
+	f.ListPrice += l.undoneAmounts()
 
 	units := b.Goods()
 	returned, restored := l.changes()

@@ -33,9 +33,9 @@ type giveback struct {
 	event
 	// value is by how much it lowers the order's price.
 	value int
-	// last is the highest revision that was sent before it.
-	last   int
-	undone bool
+	// pricedIn is set once an edit has made it part of its prices, so that an undo would no longer raise the total.
+	pricedIn bool
+	undone   bool
 }
 
 // record enters an event that has led from one view to the next.
@@ -53,6 +53,7 @@ func (b *books) record(e event, got answer, before, after view) {
 		b.cart = e
 		b.gross[e.revision] = e.amount + b.refundedValue() + b.waived
 		b.due[e.revision] = got.due
+		b.priceIn(after)
 	case registers, pays, commits:
 		b.recordPayment(e)
 	case refunds, refundsAll, reverses:
@@ -65,6 +66,17 @@ func (b *books) record(e event, got answer, before, after view) {
 		b.frozen = true
 	case voids:
 		b.voided = true
+	}
+}
+
+// priceIn marks the refunds that a new revision takes for granted: goodwill, and those of a benefit that it no longer has.
+func (b *books) priceIn(v view) {
+	for id := range b.refunds {
+		r := &b.refunds[id]
+		for k, amount := range r.benefits {
+			isGone := amount > 0 && v.spent[k] == 0 && b.cart.benefits[k] == 0
+			r.pricedIn = r.pricedIn || isGone || r.goodwill > 0
+		}
 	}
 }
 
@@ -84,7 +96,7 @@ func (b *books) recordPayment(e event) {
 }
 
 func (b *books) recordGiveback(e event, before, after view) {
-	r := giveback{event: e, last: b.last, undone: b.refunds[e.refund].undone}
+	r := giveback{event: e, undone: b.refunds[e.refund].undone}
 	if e.kind == refunds {
 		r.value = e.goodwill + before.spent.sum() - after.spent.sum()
 	}
@@ -203,8 +215,8 @@ func (b *books) complete(e event, v view) (_ event, possible bool) {
 		e.via, e.payment, e.undone = r.via, r.payment, r.kind
 		e.withGoods, e.payouts = r.kind != reverses, r.payouts
 
-		// The search of several lines follows an undo once an edit or a return has priced its refund in.
-		isPricedIn := r.kind == refunds && (b.isCancelled() || b.last > r.last)
+		// Goodwill stays once an edit or a return has priced it in. The search of several lines follows that.
+		isPricedIn := r.pricedIn || r.goodwill > 0 && b.isCancelled()
 		return e, v.revision > 0 && e.refund <= b.nextRefund() && r.via != byRegistration && !isPricedIn
 	case accepts:
 		return e, v.differences != ""
