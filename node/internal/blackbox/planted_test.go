@@ -223,6 +223,8 @@ var faultyOrders = map[casefile.Kind]func(s *seeder, o string, amount int64) (be
 		s.holds(0, o, 1)
 		s.commits(1, o, 1)
 		s.reserves(2, o, amount)
+		s.steps[3].cmds = append(s.steps[3].cmds, ledger.Command{Op: ledger.OpCommit, Key: ledger.OrderKey{Tenant: "default", Order: o, Benefit: "r"}})
+		s.ends(0, amount, amount)
 		return "r"
 	},
 }

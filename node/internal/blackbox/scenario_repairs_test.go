@@ -23,7 +23,7 @@ import (
 // endings holds the expected resolution of each kind of injected case.
 var endings = map[casefile.Kind]string{
 	casefile.PaidNotCommitted: "settled by a COMMIT", casefile.CommittedNotPaid: "settled by a REVERSE", casefile.HeldTwice: "settled by a REVERSE",
-	casefile.OrphanHold: "settled by a RELEASE", casefile.RefundNotReversed: "settled by a REVERSE", casefile.ForeignReservation: "settled by a RELEASE",
+	casefile.OrphanHold: "settled by a RELEASE", casefile.RefundNotReversed: "settled by a REVERSE", casefile.ForeignReservation: "settled by a REVERSE",
 	casefile.PaidAfterAll: "seen in the bank", casefile.StateDiffers: "seen in the bank", casefile.MissingThere: "seen in the bank",
 	casefile.EventGap: "its events were restored", casefile.ChainBreak: "a disk was restored", casefile.BalanceDrift: "a disk was restored",
 }
@@ -113,7 +113,7 @@ func (m *repairer) repair(c *cofferv1.Case) {
 		back := &cofferv1.RefundOrderRequest{OrderId: c.GetOrderId(), RefundId: "twice", AmountsMinor: map[string]int64{"b": c.GetAmountMinor()}}
 		_, err = m.ana.RefundOrder(m.ctx, back)
 	case c.GetKind() == casefile.ForeignReservation.String():
-		_, err = m.assistant.Release(m.ctx, &cofferv1.ReleaseRequest{OrderId: c.GetOrderId(), BenefitKey: "r"})
+		_, err = m.ana.Reverse(m.ctx, &cofferv1.ReverseRequest{OrderId: c.GetOrderId(), BenefitKey: "r", RefundId: "foreign", AmountMinor: c.GetAmountMinor()})
 	case settle != "":
 		m.Errorf("%s wants %q", c.GetCaseId(), settle)
 		return
