@@ -438,9 +438,9 @@
           response: |-
             {
               "code": "failed_precondition",
-              "message": "ILLEGAL_STATE: order_id \"o-1\" is committed and holds nothing; refund its benefits (coffer order refund)",
+              "message": "ILLEGAL_STATE: order_id \"o-1\" is committed and holds nothing; refund it (coffer order refund --all)",
               "reason": "ILLEGAL_STATE",
-              "next": "refund its benefits (coffer order refund)",
+              "next": "refund it (coffer order refund --all)",
               "field": "order_id",
               "value": "\"o-1\"",
               "state": "COMMITTED",
