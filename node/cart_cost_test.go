@@ -80,7 +80,7 @@ func TestCostOfATaughtCart(t *testing.T) {
 		}
 		time.Sleep(12 * time.Second)
 
-		m.expect(s.T, carts, storeCost{"commits": 0.25, "reads": 37, "writes": 33.6})
+		m.expect(s.T, carts, storeCost{"commits": 0.25, "reads": 37, "writes": 31})
 
 		expired := 0
 		for _, o := range s.nodes {
@@ -123,7 +123,7 @@ func TestCostOfACartAtAShoppersPace(t *testing.T) {
 		shoppers.Wait()
 		time.Sleep(s.cfg.Integrity.Interval)
 
-		m.expect(s.T, carts, storeCost{"commits": 3.7, "reads": 105, "writes": 62.4})
+		m.expect(s.T, carts, storeCost{"commits": 3.7, "reads": 105, "writes": 55})
 	})
 }
 

@@ -22,6 +22,9 @@ func (w release) finishReservations(minor int) {
 	if minor >= 3 {
 		w.finishCartsWithoutLines()
 	}
+	if minor >= 7 {
+		w.wantRecordsOfAReturn()
+	}
 	if minor >= 6 {
 		w.finishTotalsWithoutLines()
 	}
@@ -122,6 +125,33 @@ func (w release) finishCartsWithoutLines() {
 	w.expect("SHOP", 10000, 7700, 0, 2300, 0)
 	w.expect("SHIP", 1000, 993, 0, 7, 0)
 	w.expect("card", 5000, 4930, 0, 70, 0)
+}
+
+// The order has cost 100, and 40 % of its coupon of 10, its gift card of 50 and its payment of 40 have gone back.
+func (w release) wantRecordsOfAReturn() {
+	const id = "total-returned"
+	var entries []string
+	for _, row := range w.exported(w.client, cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES, "order_id", "benefit_key", "type") {
+		if entry, found := strings.CutPrefix(row, id+" "); found {
+			entries = append(entries, entry)
+		}
+	}
+	slices.Sort(entries)
+	w.wantRows(entries, "coupon COMMIT", "coupon RESERVE", "coupon REVERSE", "gift COMMIT", "gift RESERVE", "gift REVERSE")
+
+	explained, err := w.client.ExplainOrder(w.Context(), id, "")
+	w.must(nil, err)
+	isRefund := func(e *cofferv1.OrderHistoryEvent) bool { return e.GetRefundId() == "r-1" }
+	if !slices.ContainsFunc(explained.GetHistory(), isRefund) {
+		w.Errorf("the history lacks the refund: %v", explained.GetHistory())
+	}
+
+	page, err := w.client.ListOrders(w.Context(), &cofferv1.ListOrdersRequest{})
+	w.must(nil, err)
+	isListed := func(o *cofferv1.PaidOrder) bool { return o.GetOrderId() == id && o.GetTotalMinor() == 60 }
+	if !slices.ContainsFunc(page.GetOrders(), isListed) {
+		w.Errorf("the list lacks the order with its total of 60: %v", page.GetOrders())
+	}
 }
 
 // The orders are those of pricedHistories.
