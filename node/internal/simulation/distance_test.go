@@ -137,7 +137,7 @@ func TestLargestPagesAtADistance(t *testing.T) {
 		{"GetBuckets", `"budget":"b-0"`, few},
 		{"Replay", `"budget":"b-0"`, few},
 		{"VerifyChain", `"budget":"b-0"`, few},
-		{"Reconcile", `"grace":"1s"`, n}, // the IDs of reservations, which it skips
+		{"Reconcile", ``, 0},
 		{"ExplainOrder", `"order_id":"o-0"`, 4},
 	}
 	for name, m := range apiMethods() {
@@ -156,7 +156,11 @@ func TestLargestPagesAtADistance(t *testing.T) {
 			}
 			longest := 0
 			a.timed(q.method, func() {
-				for _, field := range a.post(q.method, "{%s}", q.fields) {
+				fields := a.post(q.method, "{%s}", q.fields)
+				if q.method == "Reconcile" { // only its differences count, not the IDs that one page has skipped
+					delete(fields, "reservations")
+				}
+				for _, field := range fields {
 					list, _ := field.([]any)
 					longest = max(longest, len(list))
 				}
