@@ -102,8 +102,8 @@ type Reservation struct {
 	// such a command is pending; only steps with the same token may change the row. See package ledger/order.
 	InCart bool
 	Fence  uint64
-	// Amended is only stored. Before store format 11, it marked a benefit of an order that a command on it alone had changed.
-	// It is set only together with InCart.
+	// Amended marks a benefit of an order that a command on it alone has changed before store format 11. The order's next
+	// step on the row clears it. It is set only together with InCart.
 	Amended  bool
 	Attempts []Attempt
 	// InlineOrder is the encoded row of the whole order, if this row carries it. Only the store uses it.

@@ -17,7 +17,9 @@ func beginCommitOfReservations(c call) (*Change, error) {
 		return nil, nil
 	}
 	if named != 0 && named != c.Accepted {
-		return nil, revision.Stale(named, fmt.Sprint(c.Accepted), "is not the revision that the order holds")
+		r := revision.Stale(named, fmt.Sprint(c.Accepted), "is not the revision that the ID holds")
+		r.Instead = "if that revision was paid, commit what it had of each reservation (coffer order commit ORDER BENEFIT --amount)"
+		return nil, r
 	}
 
 	p := c.Scratch.newChange(Change{Command: *c.command, Revision: c.Accepted, Phase: CommitLate})

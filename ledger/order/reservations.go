@@ -1,6 +1,8 @@
 package order
 
 import (
+	"slices"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
@@ -45,15 +47,23 @@ func checkReserved(c call) *ledger.Rejection {
 	if len(c.command.Order.Lines) == 0 {
 		return nil
 	}
-	reserved := c.History.Reserved(c.Benefits)
-	if len(reserved) == 0 {
-		return nil
+
+	// The order could not tell such a row from its own. If the refund of its 9 were undone, the order would owe them in money.
+	wasCommittedWithID := func(res *ledger.Reservation) bool { return res.InCart && lastPaid(res) != nil }
+	if i := slices.IndexFunc(c.Benefits, wasCommittedWithID); i >= 0 && c.IsReservations() {
+		return errReserved(c.Benefits[i], "use a new order ID")
 	}
 
+	if reserved := c.History.Reserved(c.Benefits); len(reserved) > 0 {
+		return errReserved(reserved[0], "release or reverse the reservation first, or use a new order ID")
+	}
+	return nil
+}
+
+func errReserved(res *ledger.Reservation, instead string) *ledger.Rejection {
 	return &ledger.Rejection{
-		Code: ledger.IllegalState, Field: "order_id", Value: ledger.Excerpt(c.ID),
-		Message: "has reservation " + ledger.Excerpt(reserved[0].Key.Benefit) + ", which an order cannot take over",
-		Instead: "release or reverse the reservation first, or use a new order ID",
+		Code: ledger.IllegalState, Field: "order_id", Value: ledger.Excerpt(res.Key.Order),
+		Message: "has reservation " + ledger.Excerpt(res.Key.Benefit) + ", which an order cannot take over", Instead: instead,
 	}
 }
 

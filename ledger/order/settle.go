@@ -37,6 +37,7 @@ func startPaymentWork(o *Order) {
 		return
 	}
 	h.ForgetWithoutLines()
+	o.settlement().FollowAmended()
 
 	switch work := o.settlement().Next(); {
 	case work.Spend != nil:

@@ -86,7 +86,26 @@ func (l Lines) PlanReturn(request *ledger.RefundRequest) (*ReturnPlan, *ledger.R
 		spare := l.spentBeyondShare(p.Benefit, t) - goods.feeOf(p.Benefit)
 		plan.Amounts[p.Benefit] = max(0, min(goods.refundTo(p.Benefit), spare))
 	}
+
+	if request.Everything {
+		for _, benefit := range l.Unlisted() {
+			plan.Amounts[benefit] = l.spentOnLines(benefit)
+		}
+	}
 	return plan, nil
+}
+
+// Unlisted returns the benefits that have paid for the order, but have no share of its lines. Before store format 11, a gift
+// card's 20 could be reserved beside a cart. If they stayed spent, the order would owe 90 on a payment of 70.
+func (l Lines) Unlisted() (benefits []string) {
+	t := l.Table()
+	l.standing.Benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
+		hasPaid := a.Leg.Currency == l.revision.Price.Currency && l.spentOnLines(benefit) > 0
+		if hasPaid && t.Column(benefit) < 0 {
+			benefits = append(benefits, benefit)
+		}
+	})
+	return benefits
 }
 
 // spentBeyondShare returns what a benefit has spent beyond its share of a table.

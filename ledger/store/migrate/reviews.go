@@ -67,12 +67,19 @@ func casesWithLines(review casefile.Case, h *revision.History, benefits revision
 	}
 	cases := order.ForeignCases()
 
+	if unlisted := h.Standing(benefits).Lines().Unlisted(); len(unlisted) > 0 {
+		const format = "benefit %s was reserved beside the cart before the upgrade, and has no share of its lines, so a return of " +
+			"some goods gives it nothing; refund its part first in that event (coffer order refund --benefit), and close this case"
+		review.Evidence = fmt.Sprintf(format, ledger.Excerpt(unlisted[0]))
+		return append(cases, review)
+	}
+
 	i := slices.IndexFunc(benefits, func(res *ledger.Reservation) bool { return res.Amended })
 	if i < 0 {
 		return cases
 	}
 
-	const format = "a command on the single benefit %s changed the order before the upgrade, and the order's revision does not have " +
+	const format = "a command on the single benefit %s changed the order before the upgrade, and the order's lines do not have " +
 		"that change; hold the cart again as it should be, and close this case"
 	review.Evidence = fmt.Sprintf(format, ledger.Excerpt(benefits[i].Key.Benefit))
 	return append(cases, review)

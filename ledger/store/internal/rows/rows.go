@@ -161,6 +161,7 @@ func (s *Rows) Apply(c *ledger.Command, d *ledger.Decision, row *Row) {
 	}
 	if d.Attempt != nil {
 		row.Dirty, res.InCart = true, res.InCart || c.Step != nil
+		res.Amended = res.Amended && c.Step == nil
 		s.putAttempt(row, d)
 	}
 	if d.Allocation != nil {
