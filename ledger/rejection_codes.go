@@ -215,7 +215,7 @@ var codeTable = []CodeInfo{
 	{OrderPaid, ClassState, false, "show the paid order, or use a new order id for a new cart"},
 	{OrderPending, ClassRetry, false, "wait for the retry delay, then send the same request"},
 	{OverCommitRefused, ClassState, false, "commit at most the limit"},
-	{LateCommitRejected, ClassState, false, "reclaim it if the order was paid"},
+	{LateCommitRejected, ClassState, false, "if it was paid, report the payment of an order as paid, or reclaim a reservation"},
 	{LateCommitCase, ClassState, false, "a case was opened for manual review (coffer case list)"},
 	{RefundExceedsCommit, ClassState, false, "refund at most what is committed and not yet refunded"},
 	{RefundNotFound, ClassNotFound, false, "check the refund id"},

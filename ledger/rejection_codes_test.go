@@ -109,7 +109,7 @@ func TestRejectionIsAnError(t *testing.T) {
 // A rejection message does not repeat itself, and names the relevant resource.
 func TestRefusalsSayEachThingOnce(t *testing.T) {
 	for want, r := range map[string]*Rejection{
-		"LATE_COMMIT: the hold of attempt 1 expired at 2026-03-01T12:10:00.000Z; reclaim it if the order was paid": worldIn(t, StateExpired).refused(
+		"LATE_COMMIT: the hold of attempt 1 expired at 2026-03-01T12:10:00.000Z; if it was paid, report the payment of an order as paid, or reclaim a reservation": worldIn(t, StateExpired).refused(
 			LateCommitRejected, Command{Op: OpCommit, ID: "c"}),
 		"VOIDED: RESERVE of attempt 1 was voided by a resolve; use the next attempt or a new id": worldIn(t, StateVoid).refused(
 			Voided, Command{Op: OpReserve, Amount: 100}),

@@ -60,7 +60,5 @@ var allowedWithTotal = map[ledger.OmissionKind]string{
 
 func requiredWithTotal(omitted ledger.OmissionKind) *ledger.Rejection {
 	field := ledger.Omission{Kind: omitted}.Field()
-	r := ledger.Required(field, allowedWithTotal[omitted], "send the call again with the revision, the amount and the ID of the payment")
-	r.Message += ", because the order has a total"
-	return r
+	return ledger.Required(field, allowedWithTotal[omitted], "send the call again with the revision, the amount and the ID of the payment")
 }

@@ -54,7 +54,7 @@ func everydayCommands() []command {
 func otherCommands() []command {
 	return []command{
 		{"events", "Events and data", new(eventcmd.Events), "Stream ledger events, deliver them to sinks and handle failed deliveries."},
-		{"import", "Events and data", new(importcmd.Import), "Import benefits from a CSV file."},
+		{"import", "Events and data", new(importcmd.Import), "Import reservations from a CSV file."},
 		{"usage", "Events and data", new(importcmd.Usage), "Import past uses of codes and limits."},
 		{"statement", "Events and data", new(importcmd.Statement), "Reconcile payments against channel statements."},
 		{"customer", "Events and data", new(reviewcmd.Customer), "Export or erase a customer's personal data."},

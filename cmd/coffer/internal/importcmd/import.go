@@ -44,7 +44,7 @@ type Import struct {
 // Help returns the extended help text.
 func (Import) Help() string {
 	return `The header must name the columns order_id, benefit_key, amount_minor and currency, in any
-order; other columns are ignored. Each row is one benefit of one order, with its amount in
+order; other columns are ignored. Each row is one reservation, with its amount in
 minor units (1250 for 12.50):
 
   order_id,benefit_key,amount_minor,currency
@@ -54,7 +54,7 @@ Use a column named amount instead of amount_minor for major units (12.50). A col
 attribute.customer supplies an attribute for limits. Use --column if the headings differ.
 
 Rows count in today's limits and redeem no codes; for old orders, use coffer usage import.
---commit spends what each benefit holds, even if a cart has changed the hold since.
+--commit spends each reservation. A row that names a benefit of an order is rejected.
 
 The import is safe to stop and rerun: rows that were already imported are replayed and
 change nothing. A rejected row does not stop the others. If a key appears twice in the file,

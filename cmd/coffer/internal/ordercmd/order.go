@@ -103,14 +103,14 @@ With --quote, the benefit can be refunded by order line; "coffer order hold --he
 format.
 
 To change the amount, release the hold, and reserve again with the next --attempt. Keep an
-order within 128 benefits, because this command does not enforce that limit.
+ID within 128 reservations, because this command does not enforce that limit.
 
 Examples:
-  coffer order reserve o-1001 coupon:SPRING --budget SPRING --amount 12.50 --ttl 15m
-  coffer order reserve o-1003 coupon --code sp-7k2m-9qxd --type coupon --amount 12.50 --attribute customer=c-17
-  coffer order reserve o-1002 coupon:SPRING --budget SPRING --amount 12.50 --quote quote.json
-  coffer order reserve o-1003 gift-card --wallet card-7 --amount 70.00 --up-to
-  coffer order reserve o-1004 shipping --budget SHIPPING --zero-cost --attribute customer=c-17`
+  coffer order reserve ride-1 coupon:SPRING --budget SPRING --amount 12.50 --ttl 15m
+  coffer order reserve ride-3 coupon --code sp-7k2m-9qxd --type coupon --amount 12.50 --attribute customer=c-17
+  coffer order reserve ride-2 coupon:SPRING --budget SPRING --amount 12.50 --quote quote.json
+  coffer order reserve ride-3 gift-card --wallet card-7 --amount 70.00 --up-to
+  coffer order reserve ride-4 shipping --budget SHIPPING --zero-cost --attribute customer=c-17`
 }
 
 // Check requires a budget or wallet, and an amount unless the benefit costs nothing.
@@ -221,10 +221,10 @@ Examples:
   coffer order commit o-1001 --revision 1 --payment-amount 0
   coffer order commit o-1001 --paid --payment p-1 --payment-amount 37.50 --revision 2
   coffer order commit o-1001 --revision 2 --collect-by 14d
-  coffer order commit o-1002 coupon:SPRING
-  coffer order commit o-1002 coupon:SPRING --amount 10.00 --quote quote.json
-  coffer order commit o-1002 coupon:SPRING --amount 4.00 --partial --payment p-1
-  coffer order commit o-1002 coupon:SPRING --amount 2.00 --increase --payment p-2`
+  coffer order commit ride-2 coupon:SPRING
+  coffer order commit ride-2 coupon:SPRING --amount 10.00 --quote quote.json
+  coffer order commit ride-2 coupon:SPRING --amount 4.00 --partial --payment p-1
+  coffer order commit ride-2 coupon:SPRING --amount 2.00 --increase --payment p-2`
 }
 
 // Check requires an amount with --partial and --increase, and an ID with --increase.
@@ -334,7 +334,7 @@ arrives before its reserve, the later reserve is rejected.
 
 Examples:
   coffer order release o-1001
-  coffer order release o-1002 coupon:SPRING`
+  coffer order release ride-2 coupon:SPRING`
 }
 
 func (o *orderRelease) Run(c *cli.Context) error {
@@ -370,8 +370,8 @@ Repeating the command has no effect and returns the original response, so give e
 its own --operation.
 
 Examples:
-  coffer order reclaim o-1001 coupon:SPRING
-  coffer order reclaim o-1001 coupon:SPRING --amount 4.00 --operation p-2`
+  coffer order reclaim ride-1 coupon:SPRING
+  coffer order reclaim ride-1 coupon:SPRING --amount 4.00 --operation p-2`
 }
 
 func (o *orderReclaim) Run(c *cli.Context) error {

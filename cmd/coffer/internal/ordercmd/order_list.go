@@ -26,7 +26,8 @@ type orderList struct {
 }
 
 func (orderList) Help() string {
-	return `Lists the paid orders, newest first, until they are archived.
+	return `Lists the paid orders, newest first, until they are archived. It also lists an ID whose
+reservations were committed together.
 
 With a budget or --attribute, it lists reservations instead, in their current state. Changes
 from the last two seconds may be missing.

@@ -56,7 +56,7 @@ Examples:
   coffer order refund o-1001 --refund r-2 --benefit gift=5.00
   coffer order refund o-1001 --refund r-3 --all
   coffer order refund o-1001 --refund r-3 --undo
-  coffer order refund o-1002 coupon:SPRING --refund r-1 --amount 3.00`
+  coffer order refund ride-2 coupon:SPRING --refund r-1 --amount 3.00`
 }
 
 func (o *orderRefund) benefit() benefitArgs {
@@ -175,7 +175,7 @@ func (orderReinstate) Help() string {
 has enough available. A refund can be undone only once.
 
 Example:
-  coffer order reinstate o-1001 coupon:SPRING --refund r-1`
+  coffer order reinstate ride-1 coupon:SPRING --refund r-1`
 }
 
 func (o *orderReinstate) Run(c *cli.Context) error {
@@ -203,7 +203,7 @@ func (orderResolve) Help() string {
 it never will. Only then is it safe to treat the command as failed.
 
 Example:
-  coffer order resolve o-1001 coupon:SPRING --op reserve`
+  coffer order resolve ride-1 coupon:SPRING --op reserve`
 }
 
 // Check requires --id for operations that always have one.

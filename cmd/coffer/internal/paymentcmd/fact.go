@@ -51,7 +51,7 @@ yet stays pending.
 payment-succeeded commits the revision that the payment bought. payment-failed is final and
 releases the holds. After payment-declined, they stay for another try.
 
-order-cancelled releases an unpaid order, and waits for the refund of a paid one.
+order-cancelled releases an unpaid order, and waits for the return of a paid one.
 order-completed releases the unpaid edit of a paid order.
 
 A fact about reservations moves nothing, and opens a case. The source $payment is reserved,

@@ -57,8 +57,8 @@ A payment buys one revision of its order. If the cart changes while the payment 
 the customer, start it again with the new --revision and amount.
 
 Examples:
-  coffer payment start p-1 --order o-1 --amount 99.90 --currency BRL --channel acme
-  coffer payment start p-2 --order o-2 --amount 60.00 --currency BRL --channel acme --part card --parts 2`
+  coffer payment start p-1 --order o-1 --revision 1 --amount 99.90 --currency BRL --channel acme
+  coffer payment start p-2 --order o-2 --revision 1 --amount 60.00 --currency BRL --channel acme --part card --parts 2`
 }
 
 func (p *paymentStart) Run(c *cli.Context) error {

@@ -198,7 +198,7 @@ func (archiveRead) Help() string {
 with archive.files set also finds archived orders.
 
 An order forgets its revisions and payment IDs once all of its benefits are archived. The
-commands "order find", "budget spending" and "ledger verify", and replays to an earlier
+commands "order find", "campaign spending" and "ledger verify", and replays to an earlier
 cutoff, also read the files, and report missing files.
 
 A wallet's statement reads the files too. With --no-archive, it opens with the balance after
