@@ -203,7 +203,9 @@ func (l Lines) undoneAmounts() (sum int64) {
 
 	// A benefit that had got everything back has no column in the edit.
 	l.standing.Benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
-		undidIt := func(r *Refund) bool { return r.Undone && r.Request.Amounts[benefit] > 0 && r.Revision < l.revision.Number }
+		undidIt := func(r *Refund) bool {
+			return r.Undone && r.Request.Amounts[benefit] > 0 && r.Revision < l.revision.Number
+		}
 		if b.Column(benefit) < 0 && a.Leg.Currency == l.revision.Price.Currency && l.standing.history.Refunds.has(undidIt) {
 			sum += l.spentOnLines(benefit)
 		}
