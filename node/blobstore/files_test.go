@@ -364,7 +364,7 @@ func TestTogether(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := f.Explain(t.Context(), "t1", "o-1-7")
-	if err != nil || len(got.Timeline) != 3 || !reflect.DeepEqual(got, want) { //nolint:govet // neither holds an error
+	if err != nil || len(got.Timeline) != 3 || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v\n%+v, want\n%+v", err, got, want)
 	}
 	if _, err := f.Explain(t.Context(), "t1", "o-1"); !errors.Is(err, ErrNoOrder) {
