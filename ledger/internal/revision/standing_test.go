@@ -18,7 +18,8 @@ func TestEditBesideAnArchivedBenefit(t *testing.T) {
 	}}}
 	Settle(&h, benefits).RecordSpent("p1", 1, "")
 
-	Accept(h.Standing(benefits), Revision{Number: 2, Price: &account.Price{Total: 120, Currency: "USD"}, Basket: oneLine(120, 0)})
+	edit := &Basket{Table: oneLine(120, 0).Table}
+	Accept(h.Standing(benefits), Revision{Number: 2, Price: &account.Price{Total: 120, Currency: "USD"}, Basket: edit})
 	if due := h.Standing(benefits).Bill(time.Time{}).Due; due != nil {
 		t.Errorf("%d is due, although the discount is unknown", *due)
 	}
