@@ -135,7 +135,9 @@ func (s *sale) checkout(ctx context.Context, order int) string {
 	if _, err := s.HoldOrder(ctx, cart); err != nil {
 		return "hold " + string(client.ReasonOf(err))
 	}
-	if _, err := s.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: cart.GetOrderId(), Revision: 1}); err != nil {
+
+	payment := &cofferv1.CommitOrderRequest{OrderId: cart.GetOrderId(), Revision: 1, PaymentId: "p", AmountMinor: new(int64(9_999))}
+	if _, err := s.CommitOrder(ctx, payment); err != nil {
 		return "commit refused"
 	}
 	return "paid"
