@@ -54,7 +54,7 @@ func TestDownloadOneBatch(t *testing.T) {
 		if got := strings.Count(file, ",AUTUMN,"); got != 3 {
 			t.Errorf("%s gets %d codes, want 3:\n%s", role, got, file)
 		}
-		if got := strings.Count(file, "ZZ-"); got != whole {
+		if got := strings.Count(file, "\nZZ-"); got != whole {
 			t.Errorf("%s gets %d whole codes, want %d:\n%s", role, got, whole, file)
 		}
 	}
