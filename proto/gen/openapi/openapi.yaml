@@ -1115,6 +1115,9 @@ components:
           description: The campaign that pays.
           maxLength: 257
           type: string
+        exclusive:
+          description: If true, no campaign lowers these lines further, as for an outlet price.
+          type: boolean
         line_ids:
           description: The lines that it lowers. Defaults to all goods.
           items:
@@ -1167,6 +1170,11 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        labels:
+          description: With each_line, the labels of the line's discounts.
+          items:
+            type: string
+          type: array
         line_id:
           type: string
         tax_minor:
@@ -2669,10 +2677,13 @@ components:
       type: object
     Discount:
       description: |-
-        Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle, a gift or free shipping, and free shipping can accompany each of the others.
+        Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a fixed price, a bundle, a gift or free shipping, and free shipping can accompany each of the others.
 
         A tag has up to 64 bytes, and its case and Unicode form are ignored.
       properties:
+        after_discounts:
+          description: If true, the minimums count what all other discounts have left of the goods, and this discount applies after them. Bundles and gifts cannot have it.
+          type: boolean
         amount_minor:
           description: The amount off the selected goods.
           example: "1250"
@@ -2697,21 +2708,39 @@ components:
           items:
             type: string
           type: array
-        free_shipping:
-          description: Pays for the shipping lines.
+        exclusive:
+          description: If true, the lines that this discount lowers get no discount of another campaign. It cannot be combined with combines.
           type: boolean
+        free_shipping:
+          description: Pays for the shipping lines. If some of them have a tag of only, it pays just for those.
+          type: boolean
+        funders:
+          description: The parties that share the cost of the discount, in proportion to their weights. If empty, the campaign is the only funder. A paid order keeps the funders that it had.
+          items:
+            $ref: '#/components/schemas/QuoteFunder'
+          type: array
         get:
           type: integer
         gift_tags:
           description: |-
             Makes a bundle a gift: it lowers the cheapest get units that have one of these tags, for every buy units of the other selected goods, or once if buy is 0. The shopper must put the gift into the cart.
 
-            The discount is divided over the gift and the goods that qualify for it, so a return of those goods refunds less.
+            The discount stays on the gift's line. A free gift counts towards no minimum, has no tax, and its return owes nothing.
           items:
             type: string
           type: array
+        max_units:
+          description: The most units that the discount lowers in one cart. It picks the cheapest ones. 0 means all.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         minimum_minor:
           description: The least that the selected goods must cost, after the shop's own discounts and before all others.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        minimum_units:
+          description: The least number of selected units. Units that cost nothing do not count. With minimum_minor, both must be reached.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -2726,6 +2755,14 @@ components:
         percent:
           description: The percentage off the selected goods, with up to four decimals. In a bundle, it is the percentage off the units that would otherwise be free.
           type: number
+        price_minor:
+          description: |-
+            A fixed price. With buy, each full group of that many selected units costs at most this much, as in "3 for 25". Without buy, each selected unit does.
+
+            It cannot be combined with percent, amount_minor, get or tiers.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         requires:
           description: The tags that the cart itself must have, such as first-order.
           items:
@@ -2746,6 +2783,11 @@ components:
           type: string
         minimum_minor:
           description: The least that the selected goods must cost.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        minimum_units:
+          description: The least number of selected units. From one tier to the next, neither minimum falls, and one rises.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -4882,6 +4924,12 @@ components:
           items:
             $ref: '#/components/schemas/CartDiscount'
           type: array
+        each_line:
+          description: |-
+            Makes PriceCart price each line as a cart of its own, as for a list of products. HoldCart rejects it.
+
+            Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with order_id, codes, use_wallet or discounts.
+          type: boolean
         lines:
           description: The goods and shipping.
           items:
@@ -6627,6 +6675,17 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        verdict:
+          description: For coffer.order.paid.v1, the order's verdict at that moment. Ship only if it is SHIP.
+          enum:
+            - ORDER_VERDICT_UNSPECIFIED
+            - ORDER_VERDICT_UNPAID
+            - ORDER_VERDICT_SHIP
+            - ORDER_VERDICT_UNDERPAID
+            - ORDER_VERDICT_OVERPAID
+            - ORDER_VERDICT_REFUNDED
+            - ORDER_VERDICT_REVIEW
+          type: string
       type: object
     MilestoneBenefit:
       properties:
@@ -6720,6 +6779,11 @@ components:
       properties:
         benefit_key:
           type: string
+        gift_tags:
+          description: If the discount is a gift, the tags of the goods that it gives.
+          items:
+            type: string
+          type: array
         label:
           description: As in AppliedBenefit.
           type: string
@@ -6728,6 +6792,11 @@ components:
           type: string
         missing_minor:
           description: What the selected goods lack. It is 0 if the cart only lacks a line for shipping, or for the gift.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        missing_units:
+          description: How many selected units the cart lacks.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -7708,6 +7777,14 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        replaces:
+          description: |-
+            In the edit of a paid order, the paid lines whose units this line takes the place of. It inherits their discounts.
+
+            Each paid line that loses units must be named by exactly one line.
+          items:
+            type: string
+          type: array
         shipping:
           description: Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is refunded.
           type: boolean
@@ -7871,6 +7948,7 @@ components:
           type: string
       type: object
     QuoteFunder:
+      description: QuoteFunder is a party that bears a part of a benefit's cost.
       properties:
         funder_id:
           maxLength: 128
@@ -8306,6 +8384,12 @@ components:
             A refund that names a payment is not rejected for arriving early. It waits for the payment's commit, and opens a case if it still does not fit after facts.deadline.
           maxLength: 128
           type: string
+        provisional:
+          description: |-
+            Marks a return or goodwill that a person enters, and that the shop may report later under its own id.
+
+            The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of this one. Either id then undoes it. A case asks a person to check that no second unit has come back.
+          type: boolean
         reason:
           description: |-
             Why you make the refund or its undo.
@@ -9812,6 +9896,13 @@ components:
           description: See GrantRequest.notice.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        order_id:
+          description: |-
+            The order that has bought the card. If its payment is reversed, the card is frozen until it is paid for again.
+
+            The order must be SHIP with nothing to collect, and its gift_card lines must cover the prices of its cards.
+          maxLength: 128
           type: string
         price_currency:
           maxLength: 12

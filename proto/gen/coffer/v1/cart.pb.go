@@ -201,6 +201,11 @@ type HoldCartRequest struct {
 	Tags []string `protobuf:"bytes,13,rep,name=tags,proto3" json:"tags,omitempty"`
 	// An id for tracing. It does not affect the result, and is stored only if the call changes or renews a hold.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
+	// Makes PriceCart price each line as a cart of its own, as for a list of products. HoldCart rejects it.
+	//
+	// Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with order_id, codes,
+	// use_wallet or discounts.
+	EachLine      bool `protobuf:"varint,16,opt,name=each_line,json=eachLine,proto3" json:"each_line,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -333,6 +338,13 @@ func (x *HoldCartRequest) GetCorrelationId() string {
 	return ""
 }
 
+func (x *HoldCartRequest) GetEachLine() bool {
+	if x != nil {
+		return x.EachLine
+	}
+	return false
+}
+
 // CartLine is goods or shipping in a cart.
 type CartLine struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -450,7 +462,9 @@ type CartDiscount struct {
 	Campaign    string `protobuf:"bytes,1,opt,name=campaign,proto3" json:"campaign,omitempty"`
 	AmountMinor int64  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	// The lines that it lowers. Defaults to all goods.
-	LineIds       []string `protobuf:"bytes,3,rep,name=line_ids,json=lineIds,proto3" json:"line_ids,omitempty"`
+	LineIds []string `protobuf:"bytes,3,rep,name=line_ids,json=lineIds,proto3" json:"line_ids,omitempty"`
+	// If true, no campaign lowers these lines further, as for an outlet price.
+	Exclusive     bool `protobuf:"varint,4,opt,name=exclusive,proto3" json:"exclusive,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -506,12 +520,21 @@ func (x *CartDiscount) GetLineIds() []string {
 	return nil
 }
 
+func (x *CartDiscount) GetExclusive() bool {
+	if x != nil {
+		return x.Exclusive
+	}
+	return false
+}
+
 // CartLinePrice says what a line costs: its price, less discount_minor, plus tax_minor.
 type CartLinePrice struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	LineId        string                 `protobuf:"bytes,1,opt,name=line_id,json=lineId,proto3" json:"line_id,omitempty"`
 	DiscountMinor int64                  `protobuf:"varint,2,opt,name=discount_minor,json=discountMinor,proto3" json:"discount_minor,omitempty"`
 	TaxMinor      int64                  `protobuf:"varint,3,opt,name=tax_minor,json=taxMinor,proto3" json:"tax_minor,omitempty"`
+	// With each_line, the labels of the line's discounts.
+	Labels        []string `protobuf:"bytes,4,rep,name=labels,proto3" json:"labels,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -565,6 +588,13 @@ func (x *CartLinePrice) GetTaxMinor() int64 {
 		return x.TaxMinor
 	}
 	return 0
+}
+
+func (x *CartLinePrice) GetLabels() []string {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
 }
 
 // AppliedBenefit is a discount, gift card or store credit that a cart uses.
@@ -670,7 +700,11 @@ type NearMiss struct {
 	// The step that the cart would reach. A discount's own terms are its first tier.
 	Tier *DiscountTier `protobuf:"bytes,4,opt,name=tier,proto3" json:"tier,omitempty"`
 	// An English sentence for the shopper, such as "Add 8.00 USD for free shipping."
-	Message       string `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	Message string `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	// How many selected units the cart lacks.
+	MissingUnits int64 `protobuf:"varint,6,opt,name=missing_units,json=missingUnits,proto3" json:"missing_units,omitempty"`
+	// If the discount is a gift, the tags of the goods that it gives.
+	GiftTags      []string `protobuf:"bytes,7,rep,name=gift_tags,json=giftTags,proto3" json:"gift_tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -738,6 +772,20 @@ func (x *NearMiss) GetMessage() string {
 		return x.Message
 	}
 	return ""
+}
+
+func (x *NearMiss) GetMissingUnits() int64 {
+	if x != nil {
+		return x.MissingUnits
+	}
+	return 0
+}
+
+func (x *NearMiss) GetGiftTags() []string {
+	if x != nil {
+		return x.GiftTags
+	}
+	return nil
 }
 
 // RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if
@@ -825,7 +873,7 @@ var File_coffer_v1_cart_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_cart_proto_rawDesc = "" +
 	"\n" +
-	"\x14coffer/v1/cart.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x18coffer/v1/discount.proto\x1a\x1egoogle/protobuf/duration.proto\"\xda\x05\n" +
+	"\x14coffer/v1/cart.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x18coffer/v1/discount.proto\x1a\x1egoogle/protobuf/duration.proto\"\xf7\x05\n" +
 	"\x0fHoldCartRequest\x12#\n" +
 	"\border_id\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\aorderId\x12%\n" +
 	"\bcurrency\x18\x02 \x01(\tB\t\xbaH\x06r\x04\x10\x01(\fR\bcurrency\x124\n" +
@@ -845,7 +893,8 @@ const file_coffer_v1_cart_proto_rawDesc = "" +
 	"attributes\x12!\n" +
 	"\tautomatic\x18\f \x01(\bH\x00R\tautomatic\x88\x01\x01\x12\x1c\n" +
 	"\x04tags\x18\r \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\x04tags\x12/\n" +
-	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x12\x1b\n" +
+	"\teach_line\x18\x10 \x01(\bR\beachLine\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\f\n" +
@@ -864,16 +913,18 @@ const file_coffer_v1_cart_proto_rawDesc = "" +
 	"noDiscount\x12\x1b\n" +
 	"\tgift_card\x18\a \x01(\bR\bgiftCard\x12\x1c\n" +
 	"\x04tags\x18\b \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\x04tagsB\x0e\n" +
-	"\f_price_minor\"\x88\x01\n" +
+	"\f_price_minor\"\xa6\x01\n" +
 	"\fCartDiscount\x12&\n" +
 	"\bcampaign\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\bcampaign\x12*\n" +
 	"\famount_minor\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\vamountMinor\x12$\n" +
-	"\bline_ids\x18\x03 \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\xc8\x01R\alineIds\"l\n" +
+	"\bline_ids\x18\x03 \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\xc8\x01R\alineIds\x12\x1c\n" +
+	"\texclusive\x18\x04 \x01(\bR\texclusive\"\x84\x01\n" +
 	"\rCartLinePrice\x12\x17\n" +
 	"\aline_id\x18\x01 \x01(\tR\x06lineId\x12%\n" +
 	"\x0ediscount_minor\x18\x02 \x01(\x03R\rdiscountMinor\x12\x1b\n" +
-	"\ttax_minor\x18\x03 \x01(\x03R\btaxMinor\"\xfb\x01\n" +
+	"\ttax_minor\x18\x03 \x01(\x03R\btaxMinor\x12\x16\n" +
+	"\x06labels\x18\x04 \x03(\tR\x06labels\"\xfb\x01\n" +
 	"\x0eAppliedBenefit\x12*\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x16.coffer.v1.BenefitKindR\x04kind\x12!\n" +
 	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\"\n" +
@@ -883,14 +934,16 @@ const file_coffer_v1_cart_proto_rawDesc = "" +
 	"\vbenefit_key\x18\x05 \x01(\tR\n" +
 	"benefitKey\x120\n" +
 	"\x14held_elsewhere_minor\x18\x06 \x01(\x03R\x12heldElsewhereMinorB\r\n" +
-	"\v_code_index\"\xad\x01\n" +
+	"\v_code_index\"\xef\x01\n" +
 	"\bNearMiss\x12\x14\n" +
 	"\x05label\x18\x01 \x01(\tR\x05label\x12\x1f\n" +
 	"\vbenefit_key\x18\x02 \x01(\tR\n" +
 	"benefitKey\x12#\n" +
 	"\rmissing_minor\x18\x03 \x01(\x03R\fmissingMinor\x12+\n" +
 	"\x04tier\x18\x04 \x01(\v2\x17.coffer.v1.DiscountTierR\x04tier\x12\x18\n" +
-	"\amessage\x18\x05 \x01(\tR\amessage\"\xca\x01\n" +
+	"\amessage\x18\x05 \x01(\tR\amessage\x12#\n" +
+	"\rmissing_units\x18\x06 \x01(\x03R\fmissingUnits\x12\x1b\n" +
+	"\tgift_tags\x18\a \x03(\tR\bgiftTags\"\xca\x01\n" +
 	"\x0eRefusedBenefit\x120\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x18.coffer.v1.RefusalReasonR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\"\n" +

@@ -3258,6 +3258,10 @@ type SellGiftCardRequest struct {
 	// What the card sells for, if not its amount; see GrantRequest.price_minor.
 	PriceMinor    *int64 `protobuf:"varint,11,opt,name=price_minor,json=priceMinor,proto3,oneof" json:"price_minor,omitempty"`
 	PriceCurrency string `protobuf:"bytes,12,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
+	// The order that has bought the card. If its payment is reversed, the card is frozen until it is paid for again.
+	//
+	// The order must be SHIP with nothing to collect, and its gift_card lines must cover the prices of its cards.
+	OrderId       string `protobuf:"bytes,13,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3372,6 +3376,13 @@ func (x *SellGiftCardRequest) GetPriceMinor() int64 {
 func (x *SellGiftCardRequest) GetPriceCurrency() string {
 	if x != nil {
 		return x.PriceCurrency
+	}
+	return ""
+}
+
+func (x *SellGiftCardRequest) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
 	}
 	return ""
 }
@@ -6134,7 +6145,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x16\n" +
 	"\x06budget\x18\x03 \x01(\tR\x06budget\x12\x19\n" +
-	"\border_id\x18\x04 \x01(\tR\aorderId\"\xb0\x04\n" +
+	"\border_id\x18\x04 \x01(\tR\aorderId\"\xd5\x04\n" +
 	"\x13SellGiftCardRequest\x12 \n" +
 	"\x06wallet\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x123\n" +
 	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
@@ -6152,7 +6163,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	" \x01(\v2\x19.google.protobuf.DurationR\x06notice\x12-\n" +
 	"\vprice_minor\x18\v \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\n" +
 	"priceMinor\x88\x01\x01\x12.\n" +
-	"\x0eprice_currency\x18\f \x01(\tB\a\xbaH\x04r\x02(\fR\rpriceCurrencyB\x0e\n" +
+	"\x0eprice_currency\x18\f \x01(\tB\a\xbaH\x04r\x02(\fR\rpriceCurrency\x12#\n" +
+	"\border_id\x18\r \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\aorderIdB\x0e\n" +
 	"\f_price_minor\"\xa4\x01\n" +
 	"\x14SellGiftCardResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +

@@ -22,8 +22,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle, a gift or free
-// shipping, and free shipping can accompany each of the others.
+// Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a fixed price, a bundle, a gift or
+// free shipping, and free shipping can accompany each of the others.
 //
 // A tag has up to 64 bytes, and its case and Unicode form are ignored.
 type Discount struct {
@@ -33,7 +33,7 @@ type Discount struct {
 	Percent float64 `protobuf:"fixed64,1,opt,name=percent,proto3" json:"percent,omitempty"`
 	// The amount off the selected goods.
 	AmountMinor int64 `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// Pays for the shipping lines.
+	// Pays for the shipping lines. If some of them have a tag of only, it pays just for those.
 	FreeShipping bool `protobuf:"varint,3,opt,name=free_shipping,json=freeShipping,proto3" json:"free_shipping,omitempty"`
 	// The least that the selected goods must cost, after the shop's own discounts and before all others.
 	MinimumMinor int64 `protobuf:"varint,4,opt,name=minimum_minor,json=minimumMinor,proto3" json:"minimum_minor,omitempty"`
@@ -60,10 +60,27 @@ type Discount struct {
 	// Makes a bundle a gift: it lowers the cheapest get units that have one of these tags, for every buy units of the other
 	// selected goods, or once if buy is 0. The shopper must put the gift into the cart.
 	//
-	// The discount is divided over the gift and the goods that qualify for it, so a return of those goods refunds less.
+	// The discount stays on the gift's line. A free gift counts towards no minimum, has no tax, and its return owes nothing.
 	GiftTags []string `protobuf:"bytes,14,rep,name=gift_tags,json=giftTags,proto3" json:"gift_tags,omitempty"`
 	// If true, amount_minor is taken off each selected unit, up to the unit's price.
-	PerUnit       bool `protobuf:"varint,15,opt,name=per_unit,json=perUnit,proto3" json:"per_unit,omitempty"`
+	PerUnit bool `protobuf:"varint,15,opt,name=per_unit,json=perUnit,proto3" json:"per_unit,omitempty"`
+	// The least number of selected units. Units that cost nothing do not count. With minimum_minor, both must be reached.
+	MinimumUnits int64 `protobuf:"varint,16,opt,name=minimum_units,json=minimumUnits,proto3" json:"minimum_units,omitempty"`
+	// The most units that the discount lowers in one cart. It picks the cheapest ones. 0 means all.
+	MaxUnits int64 `protobuf:"varint,17,opt,name=max_units,json=maxUnits,proto3" json:"max_units,omitempty"`
+	// A fixed price. With buy, each full group of that many selected units costs at most this much, as in "3 for 25".
+	// Without buy, each selected unit does.
+	//
+	// It cannot be combined with percent, amount_minor, get or tiers.
+	PriceMinor int64 `protobuf:"varint,18,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
+	// If true, the minimums count what all other discounts have left of the goods, and this discount applies after them.
+	// Bundles and gifts cannot have it.
+	AfterDiscounts bool `protobuf:"varint,19,opt,name=after_discounts,json=afterDiscounts,proto3" json:"after_discounts,omitempty"`
+	// If true, the lines that this discount lowers get no discount of another campaign. It cannot be combined with combines.
+	Exclusive bool `protobuf:"varint,20,opt,name=exclusive,proto3" json:"exclusive,omitempty"`
+	// The parties that share the cost of the discount, in proportion to their weights. If empty, the campaign is the only
+	// funder. A paid order keeps the funders that it had.
+	Funders       []*QuoteFunder `protobuf:"bytes,21,rep,name=funders,proto3" json:"funders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -203,13 +220,57 @@ func (x *Discount) GetPerUnit() bool {
 	return false
 }
 
+func (x *Discount) GetMinimumUnits() int64 {
+	if x != nil {
+		return x.MinimumUnits
+	}
+	return 0
+}
+
+func (x *Discount) GetMaxUnits() int64 {
+	if x != nil {
+		return x.MaxUnits
+	}
+	return 0
+}
+
+func (x *Discount) GetPriceMinor() int64 {
+	if x != nil {
+		return x.PriceMinor
+	}
+	return 0
+}
+
+func (x *Discount) GetAfterDiscounts() bool {
+	if x != nil {
+		return x.AfterDiscounts
+	}
+	return false
+}
+
+func (x *Discount) GetExclusive() bool {
+	if x != nil {
+		return x.Exclusive
+	}
+	return false
+}
+
+func (x *Discount) GetFunders() []*QuoteFunder {
+	if x != nil {
+		return x.Funders
+	}
+	return nil
+}
+
 // DiscountTier is a step of a discount. It has a percentage if the discount has one, and otherwise an amount.
 type DiscountTier struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The least that the selected goods must cost.
-	MinimumMinor  int64   `protobuf:"varint,1,opt,name=minimum_minor,json=minimumMinor,proto3" json:"minimum_minor,omitempty"`
-	Percent       float64 `protobuf:"fixed64,2,opt,name=percent,proto3" json:"percent,omitempty"`
-	AmountMinor   int64   `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	MinimumMinor int64   `protobuf:"varint,1,opt,name=minimum_minor,json=minimumMinor,proto3" json:"minimum_minor,omitempty"`
+	Percent      float64 `protobuf:"fixed64,2,opt,name=percent,proto3" json:"percent,omitempty"`
+	AmountMinor  int64   `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// The least number of selected units. From one tier to the next, neither minimum falls, and one rises.
+	MinimumUnits  int64 `protobuf:"varint,4,opt,name=minimum_units,json=minimumUnits,proto3" json:"minimum_units,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -265,11 +326,72 @@ func (x *DiscountTier) GetAmountMinor() int64 {
 	return 0
 }
 
+func (x *DiscountTier) GetMinimumUnits() int64 {
+	if x != nil {
+		return x.MinimumUnits
+	}
+	return 0
+}
+
+// QuoteFunder is a party that bears a part of a benefit's cost.
+type QuoteFunder struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	FunderId string                 `protobuf:"bytes,1,opt,name=funder_id,json=funderId,proto3" json:"funder_id,omitempty"`
+	// The funder's relative share, 1 to 1000000000.
+	Weight        int64 `protobuf:"varint,2,opt,name=weight,proto3" json:"weight,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QuoteFunder) Reset() {
+	*x = QuoteFunder{}
+	mi := &file_coffer_v1_discount_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QuoteFunder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QuoteFunder) ProtoMessage() {}
+
+func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_discount_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QuoteFunder.ProtoReflect.Descriptor instead.
+func (*QuoteFunder) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_discount_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *QuoteFunder) GetFunderId() string {
+	if x != nil {
+		return x.FunderId
+	}
+	return ""
+}
+
+func (x *QuoteFunder) GetWeight() int64 {
+	if x != nil {
+		return x.Weight
+	}
+	return 0
+}
+
 var File_coffer_v1_discount_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_discount_proto_rawDesc = "" +
 	"\n" +
-	"\x18coffer/v1/discount.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\"\x9c\x04\n" +
+	"\x18coffer/v1/discount.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\"\x9d\x06\n" +
 	"\bDiscount\x12\x18\n" +
 	"\apercent\x18\x01 \x01(\x01R\apercent\x12*\n" +
 	"\famount_minor\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12#\n" +
@@ -286,11 +408,23 @@ const file_coffer_v1_discount_proto_rawDesc = "" +
 	"\tautomatic\x18\f \x01(\bR\tautomatic\x127\n" +
 	"\x05tiers\x18\r \x03(\v2\x17.coffer.v1.DiscountTierB\b\xbaH\x05\x92\x01\x02\x10\bR\x05tiers\x12%\n" +
 	"\tgift_tags\x18\x0e \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\bgiftTags\x12\x19\n" +
-	"\bper_unit\x18\x0f \x01(\bR\aperUnit\"\x82\x01\n" +
+	"\bper_unit\x18\x0f \x01(\bR\aperUnit\x12,\n" +
+	"\rminimum_units\x18\x10 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\fminimumUnits\x12$\n" +
+	"\tmax_units\x18\x11 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\bmaxUnits\x12(\n" +
+	"\vprice_minor\x18\x12 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\n" +
+	"priceMinor\x12'\n" +
+	"\x0fafter_discounts\x18\x13 \x01(\bR\x0eafterDiscounts\x12\x1c\n" +
+	"\texclusive\x18\x14 \x01(\bR\texclusive\x12:\n" +
+	"\afunders\x18\x15 \x03(\v2\x16.coffer.v1.QuoteFunderB\b\xbaH\x05\x92\x01\x02\x10\bR\afunders\"\xb0\x01\n" +
 	"\fDiscountTier\x12,\n" +
 	"\rminimum_minor\x18\x01 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\fminimumMinor\x12\x18\n" +
 	"\apercent\x18\x02 \x01(\x01R\apercent\x12*\n" +
-	"\famount_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinorB>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
+	"\famount_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12,\n" +
+	"\rminimum_units\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\fminimumUnits\"W\n" +
+	"\vQuoteFunder\x12'\n" +
+	"\tfunder_id\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\bfunderId\x12\x1f\n" +
+	"\x06weight\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\x06weightB>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
 	file_coffer_v1_discount_proto_rawDescOnce sync.Once
@@ -304,18 +438,20 @@ func file_coffer_v1_discount_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_discount_proto_rawDescData
 }
 
-var file_coffer_v1_discount_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_coffer_v1_discount_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_coffer_v1_discount_proto_goTypes = []any{
 	(*Discount)(nil),     // 0: coffer.v1.Discount
 	(*DiscountTier)(nil), // 1: coffer.v1.DiscountTier
+	(*QuoteFunder)(nil),  // 2: coffer.v1.QuoteFunder
 }
 var file_coffer_v1_discount_proto_depIdxs = []int32{
 	1, // 0: coffer.v1.Discount.tiers:type_name -> coffer.v1.DiscountTier
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	2, // 1: coffer.v1.Discount.funders:type_name -> coffer.v1.QuoteFunder
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_discount_proto_init() }
@@ -329,7 +465,7 @@ func file_coffer_v1_discount_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_discount_proto_rawDesc), len(file_coffer_v1_discount_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -217,7 +217,9 @@ type Milestone struct {
 	// Set for coffer.limit.threshold_reached.v1. order_id is then the order or job that raised the usage.
 	LimitAlert *LimitAlert `protobuf:"bytes,9,opt,name=limit_alert,json=limitAlert,proto3" json:"limit_alert,omitempty"`
 	// The total of the revision that was paid, if it states one. amount_minor is then that of its payment.
-	TotalMinor    *int64 `protobuf:"varint,10,opt,name=total_minor,json=totalMinor,proto3,oneof" json:"total_minor,omitempty"`
+	TotalMinor *int64 `protobuf:"varint,10,opt,name=total_minor,json=totalMinor,proto3,oneof" json:"total_minor,omitempty"`
+	// For coffer.order.paid.v1, the order's verdict at that moment. Ship only if it is SHIP.
+	Verdict       OrderVerdict `protobuf:"varint,11,opt,name=verdict,proto3,enum=coffer.v1.OrderVerdict" json:"verdict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -320,6 +322,13 @@ func (x *Milestone) GetTotalMinor() int64 {
 		return *x.TotalMinor
 	}
 	return 0
+}
+
+func (x *Milestone) GetVerdict() OrderVerdict {
+	if x != nil {
+		return x.Verdict
+	}
+	return OrderVerdict_ORDER_VERDICT_UNSPECIFIED
 }
 
 // LimitAlert says that a subject has reached a percentage of its maximum. The event's attributes identify the subject,
@@ -3224,7 +3233,7 @@ const file_coffer_v1_event_proto_rawDesc = "" +
 	" \x01(\bR\x06resent\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9f\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd2\x03\n" +
 	"\tMilestone\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x19\n" +
 	"\border_id\x18\x02 \x01(\tR\aorderId\x12\x1a\n" +
@@ -3239,7 +3248,8 @@ const file_coffer_v1_event_proto_rawDesc = "" +
 	"limitAlert\x12$\n" +
 	"\vtotal_minor\x18\n" +
 	" \x01(\x03H\x00R\n" +
-	"totalMinor\x88\x01\x01B\x0e\n" +
+	"totalMinor\x88\x01\x01\x121\n" +
+	"\averdict\x18\v \x01(\x0e2\x17.coffer.v1.OrderVerdictR\averdictB\x0e\n" +
 	"\f_total_minor\"\xb9\x01\n" +
 	"\n" +
 	"LimitAlert\x12\x14\n" +
@@ -3553,7 +3563,8 @@ var file_coffer_v1_event_proto_goTypes = []any{
 	nil,                           // 49: coffer.v1.Event.AttributesEntry
 	(*Entry)(nil),                 // 50: coffer.v1.Entry
 	(*timestamppb.Timestamp)(nil), // 51: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 52: google.protobuf.Duration
+	(OrderVerdict)(0),             // 52: coffer.v1.OrderVerdict
+	(*durationpb.Duration)(nil),   // 53: google.protobuf.Duration
 }
 var file_coffer_v1_event_proto_depIdxs = []int32{
 	50, // 0: coffer.v1.Event.entry:type_name -> coffer.v1.Entry
@@ -3562,85 +3573,86 @@ var file_coffer_v1_event_proto_depIdxs = []int32{
 	51, // 3: coffer.v1.Milestone.time:type_name -> google.protobuf.Timestamp
 	4,  // 4: coffer.v1.Milestone.benefits:type_name -> coffer.v1.MilestoneBenefit
 	3,  // 5: coffer.v1.Milestone.limit_alert:type_name -> coffer.v1.LimitAlert
-	51, // 6: coffer.v1.LimitAlert.renew_time:type_name -> google.protobuf.Timestamp
-	51, // 7: coffer.v1.EventStart.time:type_name -> google.protobuf.Timestamp
-	5,  // 8: coffer.v1.SubscribeRequest.filter:type_name -> coffer.v1.EventFilter
-	6,  // 9: coffer.v1.SubscribeRequest.start:type_name -> coffer.v1.EventStart
-	1,  // 10: coffer.v1.SubscribeResponse.event:type_name -> coffer.v1.Event
-	9,  // 11: coffer.v1.SubscribeResponse.heartbeat:type_name -> coffer.v1.Heartbeat
-	11, // 12: coffer.v1.SinkConfig.webhook:type_name -> coffer.v1.WebhookSink
-	14, // 13: coffer.v1.SinkConfig.nats:type_name -> coffer.v1.NatsSink
-	15, // 14: coffer.v1.SinkConfig.kafka:type_name -> coffer.v1.KafkaSink
-	12, // 15: coffer.v1.WebhookSink.keys:type_name -> coffer.v1.WebhookKey
-	52, // 16: coffer.v1.WebhookSink.timeout:type_name -> google.protobuf.Duration
-	13, // 17: coffer.v1.WebhookSink.circuit:type_name -> coffer.v1.WebhookCircuit
-	16, // 18: coffer.v1.WebhookSink.tls:type_name -> coffer.v1.SinkTls
-	52, // 19: coffer.v1.WebhookCircuit.open:type_name -> google.protobuf.Duration
-	52, // 20: coffer.v1.NatsSink.timeout:type_name -> google.protobuf.Duration
-	16, // 21: coffer.v1.NatsSink.tls:type_name -> coffer.v1.SinkTls
-	52, // 22: coffer.v1.KafkaSink.timeout:type_name -> google.protobuf.Duration
-	16, // 23: coffer.v1.KafkaSink.tls:type_name -> coffer.v1.SinkTls
-	10, // 24: coffer.v1.Sink.config:type_name -> coffer.v1.SinkConfig
-	5,  // 25: coffer.v1.Sink.filter:type_name -> coffer.v1.EventFilter
-	0,  // 26: coffer.v1.Sink.state:type_name -> coffer.v1.SinkState
-	51, // 27: coffer.v1.Sink.create_time:type_name -> google.protobuf.Timestamp
-	51, // 28: coffer.v1.Sink.change_time:type_name -> google.protobuf.Timestamp
-	51, // 29: coffer.v1.SinkCursor.trouble_time:type_name -> google.protobuf.Timestamp
-	51, // 30: coffer.v1.SinkCursor.oldest_time:type_name -> google.protobuf.Timestamp
-	10, // 31: coffer.v1.CreateSinkRequest.config:type_name -> coffer.v1.SinkConfig
-	5,  // 32: coffer.v1.CreateSinkRequest.filter:type_name -> coffer.v1.EventFilter
-	6,  // 33: coffer.v1.CreateSinkRequest.start:type_name -> coffer.v1.EventStart
-	17, // 34: coffer.v1.CreateSinkResponse.sink:type_name -> coffer.v1.Sink
-	10, // 35: coffer.v1.UpdateSinkRequest.config:type_name -> coffer.v1.SinkConfig
-	5,  // 36: coffer.v1.UpdateSinkRequest.filter:type_name -> coffer.v1.EventFilter
-	17, // 37: coffer.v1.UpdateSinkResponse.sink:type_name -> coffer.v1.Sink
-	17, // 38: coffer.v1.GetSinkResponse.sink:type_name -> coffer.v1.Sink
-	18, // 39: coffer.v1.GetSinkResponse.cursors:type_name -> coffer.v1.SinkCursor
-	17, // 40: coffer.v1.ListSinksResponse.sinks:type_name -> coffer.v1.Sink
-	17, // 41: coffer.v1.PauseSinkResponse.sink:type_name -> coffer.v1.Sink
-	17, // 42: coffer.v1.ResumeSinkResponse.sink:type_name -> coffer.v1.Sink
-	6,  // 43: coffer.v1.RewindSinkRequest.start:type_name -> coffer.v1.EventStart
-	51, // 44: coffer.v1.ParkedKey.since_time:type_name -> google.protobuf.Timestamp
-	37, // 45: coffer.v1.ListParkedResponse.keys:type_name -> coffer.v1.ParkedKey
-	37, // 46: coffer.v1.GetParkedResponse.keys:type_name -> coffer.v1.ParkedKey
-	1,  // 47: coffer.v1.GetParkedResponse.events:type_name -> coffer.v1.Event
-	51, // 48: coffer.v1.SkippedEvent.time:type_name -> google.protobuf.Timestamp
-	46, // 49: coffer.v1.ListSkippedResponse.events:type_name -> coffer.v1.SkippedEvent
-	7,  // 50: coffer.v1.EventService.Subscribe:input_type -> coffer.v1.SubscribeRequest
-	19, // 51: coffer.v1.SinkService.CreateSink:input_type -> coffer.v1.CreateSinkRequest
-	21, // 52: coffer.v1.SinkService.UpdateSink:input_type -> coffer.v1.UpdateSinkRequest
-	23, // 53: coffer.v1.SinkService.GetSink:input_type -> coffer.v1.GetSinkRequest
-	25, // 54: coffer.v1.SinkService.ListSinks:input_type -> coffer.v1.ListSinksRequest
-	27, // 55: coffer.v1.SinkService.PauseSink:input_type -> coffer.v1.PauseSinkRequest
-	29, // 56: coffer.v1.SinkService.ResumeSink:input_type -> coffer.v1.ResumeSinkRequest
-	31, // 57: coffer.v1.SinkService.RewindSink:input_type -> coffer.v1.RewindSinkRequest
-	33, // 58: coffer.v1.SinkService.PingSink:input_type -> coffer.v1.PingSinkRequest
-	35, // 59: coffer.v1.SinkService.DeleteSink:input_type -> coffer.v1.DeleteSinkRequest
-	38, // 60: coffer.v1.SinkService.ListParked:input_type -> coffer.v1.ListParkedRequest
-	40, // 61: coffer.v1.SinkService.GetParked:input_type -> coffer.v1.GetParkedRequest
-	42, // 62: coffer.v1.SinkService.RetryParked:input_type -> coffer.v1.RetryParkedRequest
-	44, // 63: coffer.v1.SinkService.SkipParked:input_type -> coffer.v1.SkipParkedRequest
-	47, // 64: coffer.v1.SinkService.ListSkipped:input_type -> coffer.v1.ListSkippedRequest
-	8,  // 65: coffer.v1.EventService.Subscribe:output_type -> coffer.v1.SubscribeResponse
-	20, // 66: coffer.v1.SinkService.CreateSink:output_type -> coffer.v1.CreateSinkResponse
-	22, // 67: coffer.v1.SinkService.UpdateSink:output_type -> coffer.v1.UpdateSinkResponse
-	24, // 68: coffer.v1.SinkService.GetSink:output_type -> coffer.v1.GetSinkResponse
-	26, // 69: coffer.v1.SinkService.ListSinks:output_type -> coffer.v1.ListSinksResponse
-	28, // 70: coffer.v1.SinkService.PauseSink:output_type -> coffer.v1.PauseSinkResponse
-	30, // 71: coffer.v1.SinkService.ResumeSink:output_type -> coffer.v1.ResumeSinkResponse
-	32, // 72: coffer.v1.SinkService.RewindSink:output_type -> coffer.v1.RewindSinkResponse
-	34, // 73: coffer.v1.SinkService.PingSink:output_type -> coffer.v1.PingSinkResponse
-	36, // 74: coffer.v1.SinkService.DeleteSink:output_type -> coffer.v1.DeleteSinkResponse
-	39, // 75: coffer.v1.SinkService.ListParked:output_type -> coffer.v1.ListParkedResponse
-	41, // 76: coffer.v1.SinkService.GetParked:output_type -> coffer.v1.GetParkedResponse
-	43, // 77: coffer.v1.SinkService.RetryParked:output_type -> coffer.v1.RetryParkedResponse
-	45, // 78: coffer.v1.SinkService.SkipParked:output_type -> coffer.v1.SkipParkedResponse
-	48, // 79: coffer.v1.SinkService.ListSkipped:output_type -> coffer.v1.ListSkippedResponse
-	65, // [65:80] is the sub-list for method output_type
-	50, // [50:65] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	52, // 6: coffer.v1.Milestone.verdict:type_name -> coffer.v1.OrderVerdict
+	51, // 7: coffer.v1.LimitAlert.renew_time:type_name -> google.protobuf.Timestamp
+	51, // 8: coffer.v1.EventStart.time:type_name -> google.protobuf.Timestamp
+	5,  // 9: coffer.v1.SubscribeRequest.filter:type_name -> coffer.v1.EventFilter
+	6,  // 10: coffer.v1.SubscribeRequest.start:type_name -> coffer.v1.EventStart
+	1,  // 11: coffer.v1.SubscribeResponse.event:type_name -> coffer.v1.Event
+	9,  // 12: coffer.v1.SubscribeResponse.heartbeat:type_name -> coffer.v1.Heartbeat
+	11, // 13: coffer.v1.SinkConfig.webhook:type_name -> coffer.v1.WebhookSink
+	14, // 14: coffer.v1.SinkConfig.nats:type_name -> coffer.v1.NatsSink
+	15, // 15: coffer.v1.SinkConfig.kafka:type_name -> coffer.v1.KafkaSink
+	12, // 16: coffer.v1.WebhookSink.keys:type_name -> coffer.v1.WebhookKey
+	53, // 17: coffer.v1.WebhookSink.timeout:type_name -> google.protobuf.Duration
+	13, // 18: coffer.v1.WebhookSink.circuit:type_name -> coffer.v1.WebhookCircuit
+	16, // 19: coffer.v1.WebhookSink.tls:type_name -> coffer.v1.SinkTls
+	53, // 20: coffer.v1.WebhookCircuit.open:type_name -> google.protobuf.Duration
+	53, // 21: coffer.v1.NatsSink.timeout:type_name -> google.protobuf.Duration
+	16, // 22: coffer.v1.NatsSink.tls:type_name -> coffer.v1.SinkTls
+	53, // 23: coffer.v1.KafkaSink.timeout:type_name -> google.protobuf.Duration
+	16, // 24: coffer.v1.KafkaSink.tls:type_name -> coffer.v1.SinkTls
+	10, // 25: coffer.v1.Sink.config:type_name -> coffer.v1.SinkConfig
+	5,  // 26: coffer.v1.Sink.filter:type_name -> coffer.v1.EventFilter
+	0,  // 27: coffer.v1.Sink.state:type_name -> coffer.v1.SinkState
+	51, // 28: coffer.v1.Sink.create_time:type_name -> google.protobuf.Timestamp
+	51, // 29: coffer.v1.Sink.change_time:type_name -> google.protobuf.Timestamp
+	51, // 30: coffer.v1.SinkCursor.trouble_time:type_name -> google.protobuf.Timestamp
+	51, // 31: coffer.v1.SinkCursor.oldest_time:type_name -> google.protobuf.Timestamp
+	10, // 32: coffer.v1.CreateSinkRequest.config:type_name -> coffer.v1.SinkConfig
+	5,  // 33: coffer.v1.CreateSinkRequest.filter:type_name -> coffer.v1.EventFilter
+	6,  // 34: coffer.v1.CreateSinkRequest.start:type_name -> coffer.v1.EventStart
+	17, // 35: coffer.v1.CreateSinkResponse.sink:type_name -> coffer.v1.Sink
+	10, // 36: coffer.v1.UpdateSinkRequest.config:type_name -> coffer.v1.SinkConfig
+	5,  // 37: coffer.v1.UpdateSinkRequest.filter:type_name -> coffer.v1.EventFilter
+	17, // 38: coffer.v1.UpdateSinkResponse.sink:type_name -> coffer.v1.Sink
+	17, // 39: coffer.v1.GetSinkResponse.sink:type_name -> coffer.v1.Sink
+	18, // 40: coffer.v1.GetSinkResponse.cursors:type_name -> coffer.v1.SinkCursor
+	17, // 41: coffer.v1.ListSinksResponse.sinks:type_name -> coffer.v1.Sink
+	17, // 42: coffer.v1.PauseSinkResponse.sink:type_name -> coffer.v1.Sink
+	17, // 43: coffer.v1.ResumeSinkResponse.sink:type_name -> coffer.v1.Sink
+	6,  // 44: coffer.v1.RewindSinkRequest.start:type_name -> coffer.v1.EventStart
+	51, // 45: coffer.v1.ParkedKey.since_time:type_name -> google.protobuf.Timestamp
+	37, // 46: coffer.v1.ListParkedResponse.keys:type_name -> coffer.v1.ParkedKey
+	37, // 47: coffer.v1.GetParkedResponse.keys:type_name -> coffer.v1.ParkedKey
+	1,  // 48: coffer.v1.GetParkedResponse.events:type_name -> coffer.v1.Event
+	51, // 49: coffer.v1.SkippedEvent.time:type_name -> google.protobuf.Timestamp
+	46, // 50: coffer.v1.ListSkippedResponse.events:type_name -> coffer.v1.SkippedEvent
+	7,  // 51: coffer.v1.EventService.Subscribe:input_type -> coffer.v1.SubscribeRequest
+	19, // 52: coffer.v1.SinkService.CreateSink:input_type -> coffer.v1.CreateSinkRequest
+	21, // 53: coffer.v1.SinkService.UpdateSink:input_type -> coffer.v1.UpdateSinkRequest
+	23, // 54: coffer.v1.SinkService.GetSink:input_type -> coffer.v1.GetSinkRequest
+	25, // 55: coffer.v1.SinkService.ListSinks:input_type -> coffer.v1.ListSinksRequest
+	27, // 56: coffer.v1.SinkService.PauseSink:input_type -> coffer.v1.PauseSinkRequest
+	29, // 57: coffer.v1.SinkService.ResumeSink:input_type -> coffer.v1.ResumeSinkRequest
+	31, // 58: coffer.v1.SinkService.RewindSink:input_type -> coffer.v1.RewindSinkRequest
+	33, // 59: coffer.v1.SinkService.PingSink:input_type -> coffer.v1.PingSinkRequest
+	35, // 60: coffer.v1.SinkService.DeleteSink:input_type -> coffer.v1.DeleteSinkRequest
+	38, // 61: coffer.v1.SinkService.ListParked:input_type -> coffer.v1.ListParkedRequest
+	40, // 62: coffer.v1.SinkService.GetParked:input_type -> coffer.v1.GetParkedRequest
+	42, // 63: coffer.v1.SinkService.RetryParked:input_type -> coffer.v1.RetryParkedRequest
+	44, // 64: coffer.v1.SinkService.SkipParked:input_type -> coffer.v1.SkipParkedRequest
+	47, // 65: coffer.v1.SinkService.ListSkipped:input_type -> coffer.v1.ListSkippedRequest
+	8,  // 66: coffer.v1.EventService.Subscribe:output_type -> coffer.v1.SubscribeResponse
+	20, // 67: coffer.v1.SinkService.CreateSink:output_type -> coffer.v1.CreateSinkResponse
+	22, // 68: coffer.v1.SinkService.UpdateSink:output_type -> coffer.v1.UpdateSinkResponse
+	24, // 69: coffer.v1.SinkService.GetSink:output_type -> coffer.v1.GetSinkResponse
+	26, // 70: coffer.v1.SinkService.ListSinks:output_type -> coffer.v1.ListSinksResponse
+	28, // 71: coffer.v1.SinkService.PauseSink:output_type -> coffer.v1.PauseSinkResponse
+	30, // 72: coffer.v1.SinkService.ResumeSink:output_type -> coffer.v1.ResumeSinkResponse
+	32, // 73: coffer.v1.SinkService.RewindSink:output_type -> coffer.v1.RewindSinkResponse
+	34, // 74: coffer.v1.SinkService.PingSink:output_type -> coffer.v1.PingSinkResponse
+	36, // 75: coffer.v1.SinkService.DeleteSink:output_type -> coffer.v1.DeleteSinkResponse
+	39, // 76: coffer.v1.SinkService.ListParked:output_type -> coffer.v1.ListParkedResponse
+	41, // 77: coffer.v1.SinkService.GetParked:output_type -> coffer.v1.GetParkedResponse
+	43, // 78: coffer.v1.SinkService.RetryParked:output_type -> coffer.v1.RetryParkedResponse
+	45, // 79: coffer.v1.SinkService.SkipParked:output_type -> coffer.v1.SkipParkedResponse
+	48, // 80: coffer.v1.SinkService.ListSkipped:output_type -> coffer.v1.ListSkippedResponse
+	66, // [66:81] is the sub-list for method output_type
+	51, // [51:66] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_event_proto_init() }

@@ -146,78 +146,6 @@ func (OrderStatus) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{1}
 }
 
-// OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are
-// spent and the payments that stand.
-type OrderVerdict int32
-
-const (
-	// The id has reservations, which have no verdict.
-	OrderVerdict_ORDER_VERDICT_UNSPECIFIED OrderVerdict = 0
-	// Nothing is paid, or all has gone back with a payment.
-	OrderVerdict_ORDER_VERDICT_UNPAID OrderVerdict = 1
-	// Ship verdict_revision: the customer has given exactly its total, or a person has accepted the difference.
-	OrderVerdict_ORDER_VERDICT_SHIP OrderVerdict = 2
-	// The customer has given too little. Unless a payment is still to be captured, collect the difference, refund the
-	// order, or accept the difference in its case.
-	OrderVerdict_ORDER_VERDICT_UNDERPAID OrderVerdict = 3
-	// The customer has given too much. Pay the difference back, and report that with ReversePayment.
-	OrderVerdict_ORDER_VERDICT_OVERPAID OrderVerdict = 4
-	// The whole order is refunded. Only shipping and fees are left, and money may still be owed.
-	OrderVerdict_ORDER_VERDICT_REFUNDED OrderVerdict = 5
-	// Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being changed, is
-	// archived, or shares its id with a reservation.
-	OrderVerdict_ORDER_VERDICT_REVIEW OrderVerdict = 6
-)
-
-// Enum value maps for OrderVerdict.
-var (
-	OrderVerdict_name = map[int32]string{
-		0: "ORDER_VERDICT_UNSPECIFIED",
-		1: "ORDER_VERDICT_UNPAID",
-		2: "ORDER_VERDICT_SHIP",
-		3: "ORDER_VERDICT_UNDERPAID",
-		4: "ORDER_VERDICT_OVERPAID",
-		5: "ORDER_VERDICT_REFUNDED",
-		6: "ORDER_VERDICT_REVIEW",
-	}
-	OrderVerdict_value = map[string]int32{
-		"ORDER_VERDICT_UNSPECIFIED": 0,
-		"ORDER_VERDICT_UNPAID":      1,
-		"ORDER_VERDICT_SHIP":        2,
-		"ORDER_VERDICT_UNDERPAID":   3,
-		"ORDER_VERDICT_OVERPAID":    4,
-		"ORDER_VERDICT_REFUNDED":    5,
-		"ORDER_VERDICT_REVIEW":      6,
-	}
-)
-
-func (x OrderVerdict) Enum() *OrderVerdict {
-	p := new(OrderVerdict)
-	*p = x
-	return p
-}
-
-func (x OrderVerdict) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (OrderVerdict) Descriptor() protoreflect.EnumDescriptor {
-	return file_coffer_v1_reservation_proto_enumTypes[2].Descriptor()
-}
-
-func (OrderVerdict) Type() protoreflect.EnumType {
-	return &file_coffer_v1_reservation_proto_enumTypes[2]
-}
-
-func (x OrderVerdict) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use OrderVerdict.Descriptor instead.
-func (OrderVerdict) EnumDescriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{2}
-}
-
 // Resolution is the final result of a command.
 type Resolution int32
 
@@ -258,11 +186,11 @@ func (x Resolution) String() string {
 }
 
 func (Resolution) Descriptor() protoreflect.EnumDescriptor {
-	return file_coffer_v1_reservation_proto_enumTypes[3].Descriptor()
+	return file_coffer_v1_reservation_proto_enumTypes[2].Descriptor()
 }
 
 func (Resolution) Type() protoreflect.EnumType {
-	return &file_coffer_v1_reservation_proto_enumTypes[3]
+	return &file_coffer_v1_reservation_proto_enumTypes[2]
 }
 
 func (x Resolution) Number() protoreflect.EnumNumber {
@@ -271,7 +199,7 @@ func (x Resolution) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Resolution.Descriptor instead.
 func (Resolution) EnumDescriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{2}
 }
 
 // RowStatus is the result of one row of ExecuteBulk.
@@ -318,11 +246,11 @@ func (x RowStatus) String() string {
 }
 
 func (RowStatus) Descriptor() protoreflect.EnumDescriptor {
-	return file_coffer_v1_reservation_proto_enumTypes[4].Descriptor()
+	return file_coffer_v1_reservation_proto_enumTypes[3].Descriptor()
 }
 
 func (RowStatus) Type() protoreflect.EnumType {
-	return &file_coffer_v1_reservation_proto_enumTypes[4]
+	return &file_coffer_v1_reservation_proto_enumTypes[3]
 }
 
 func (x RowStatus) Number() protoreflect.EnumNumber {
@@ -331,7 +259,7 @@ func (x RowStatus) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RowStatus.Descriptor instead.
 func (RowStatus) EnumDescriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{3}
 }
 
 type HoldCartResponse struct {
@@ -687,7 +615,11 @@ type PricedLine struct {
 	// Marks a gift card that is being bought. Its return takes the card back, and a case opens if a reversal leaves it unpaid.
 	GiftCard bool `protobuf:"varint,5,opt,name=gift_card,json=giftCard,proto3" json:"gift_card,omitempty"`
 	// The part of the price that is tax, for receipts. HoldCart sets it.
-	TaxMinor      int64 `protobuf:"varint,6,opt,name=tax_minor,json=taxMinor,proto3" json:"tax_minor,omitempty"`
+	TaxMinor int64 `protobuf:"varint,6,opt,name=tax_minor,json=taxMinor,proto3" json:"tax_minor,omitempty"`
+	// In the edit of a paid order, the paid lines whose units this line takes the place of. It inherits their discounts.
+	//
+	// Each paid line that loses units must be named by exactly one line.
+	Replaces      []string `protobuf:"bytes,7,rep,name=replaces,proto3" json:"replaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -762,6 +694,13 @@ func (x *PricedLine) GetTaxMinor() int64 {
 		return x.TaxMinor
 	}
 	return 0
+}
+
+func (x *PricedLine) GetReplaces() []string {
+	if x != nil {
+		return x.Replaces
+	}
+	return nil
 }
 
 // CartBenefit is one benefit that an order should hold.
@@ -1348,6 +1287,11 @@ type RefundOrderRequest struct {
 	//
 	// It requires a reason, and the role of a person: support, proposer or operator.
 	GiftCardOverride bool `protobuf:"varint,17,opt,name=gift_card_override,json=giftCardOverride,proto3" json:"gift_card_override,omitempty"`
+	// Marks a return or goodwill that a person enters, and that the shop may report later under its own id.
+	//
+	// The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of this
+	// one. Either id then undoes it. A case asks a person to check that no second unit has come back.
+	Provisional bool `protobuf:"varint,19,opt,name=provisional,proto3" json:"provisional,omitempty"`
 	// If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this amount, so that two people
 	// cannot both enter the same payout. A repeat is not checked.
 	ExpectedOwedMinor *int64 `protobuf:"varint,18,opt,name=expected_owed_minor,json=expectedOwedMinor,proto3,oneof" json:"expected_owed_minor,omitempty"`
@@ -1500,6 +1444,13 @@ func (x *RefundOrderRequest) GetGiftCardNotIssued() bool {
 func (x *RefundOrderRequest) GetGiftCardOverride() bool {
 	if x != nil {
 		return x.GiftCardOverride
+	}
+	return false
+}
+
+func (x *RefundOrderRequest) GetProvisional() bool {
+	if x != nil {
+		return x.Provisional
 	}
 	return false
 }
@@ -3827,59 +3778,6 @@ func (x *QuoteLine) GetAmountMinor() int64 {
 	return 0
 }
 
-type QuoteFunder struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	FunderId string                 `protobuf:"bytes,1,opt,name=funder_id,json=funderId,proto3" json:"funder_id,omitempty"`
-	// The funder's relative share, 1 to 1000000000.
-	Weight        int64 `protobuf:"varint,2,opt,name=weight,proto3" json:"weight,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *QuoteFunder) Reset() {
-	*x = QuoteFunder{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *QuoteFunder) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*QuoteFunder) ProtoMessage() {}
-
-func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use QuoteFunder.ProtoReflect.Descriptor instead.
-func (*QuoteFunder) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{35}
-}
-
-func (x *QuoteFunder) GetFunderId() string {
-	if x != nil {
-		return x.FunderId
-	}
-	return ""
-}
-
-func (x *QuoteFunder) GetWeight() int64 {
-	if x != nil {
-		return x.Weight
-	}
-	return 0
-}
-
 type ReserveResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Outcome       *Outcome               `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
@@ -3889,7 +3787,7 @@ type ReserveResponse struct {
 
 func (x *ReserveResponse) Reset() {
 	*x = ReserveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3901,7 +3799,7 @@ func (x *ReserveResponse) String() string {
 func (*ReserveResponse) ProtoMessage() {}
 
 func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3914,7 +3812,7 @@ func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveResponse.ProtoReflect.Descriptor instead.
 func (*ReserveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReserveResponse) GetOutcome() *Outcome {
@@ -3956,7 +3854,7 @@ type CommitRequest struct {
 
 func (x *CommitRequest) Reset() {
 	*x = CommitRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3968,7 +3866,7 @@ func (x *CommitRequest) String() string {
 func (*CommitRequest) ProtoMessage() {}
 
 func (x *CommitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3981,7 +3879,7 @@ func (x *CommitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRequest.ProtoReflect.Descriptor instead.
 func (*CommitRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CommitRequest) GetOrderId() string {
@@ -4063,7 +3961,7 @@ type CommitResponse struct {
 
 func (x *CommitResponse) Reset() {
 	*x = CommitResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4075,7 +3973,7 @@ func (x *CommitResponse) String() string {
 func (*CommitResponse) ProtoMessage() {}
 
 func (x *CommitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4088,7 +3986,7 @@ func (x *CommitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResponse.ProtoReflect.Descriptor instead.
 func (*CommitResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CommitResponse) GetOutcome() *Outcome {
@@ -4119,7 +4017,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4131,7 +4029,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4144,7 +4042,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ExtendRequest) GetOrderId() string {
@@ -4205,7 +4103,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4217,7 +4115,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4230,7 +4128,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ExtendResponse) GetOutcome() *Outcome {
@@ -4257,7 +4155,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4269,7 +4167,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4282,7 +4180,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReleaseRequest) GetOrderId() string {
@@ -4336,7 +4234,7 @@ type ReleaseResponse struct {
 
 func (x *ReleaseResponse) Reset() {
 	*x = ReleaseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4348,7 +4246,7 @@ func (x *ReleaseResponse) String() string {
 func (*ReleaseResponse) ProtoMessage() {}
 
 func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4361,7 +4259,7 @@ func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReleaseResponse) GetOutcome() *Outcome {
@@ -4393,7 +4291,7 @@ type ReclaimRequest struct {
 
 func (x *ReclaimRequest) Reset() {
 	*x = ReclaimRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4405,7 +4303,7 @@ func (x *ReclaimRequest) String() string {
 func (*ReclaimRequest) ProtoMessage() {}
 
 func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4418,7 +4316,7 @@ func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimRequest.ProtoReflect.Descriptor instead.
 func (*ReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReclaimRequest) GetOrderId() string {
@@ -4479,7 +4377,7 @@ type ReclaimResponse struct {
 
 func (x *ReclaimResponse) Reset() {
 	*x = ReclaimResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4491,7 +4389,7 @@ func (x *ReclaimResponse) String() string {
 func (*ReclaimResponse) ProtoMessage() {}
 
 func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4504,7 +4402,7 @@ func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimResponse.ProtoReflect.Descriptor instead.
 func (*ReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReclaimResponse) GetOutcome() *Outcome {
@@ -4539,7 +4437,7 @@ type ReverseRequest struct {
 
 func (x *ReverseRequest) Reset() {
 	*x = ReverseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4551,7 +4449,7 @@ func (x *ReverseRequest) String() string {
 func (*ReverseRequest) ProtoMessage() {}
 
 func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4564,7 +4462,7 @@ func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseRequest.ProtoReflect.Descriptor instead.
 func (*ReverseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReverseRequest) GetOrderId() string {
@@ -4640,7 +4538,7 @@ type RefundLine struct {
 
 func (x *RefundLine) Reset() {
 	*x = RefundLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4652,7 +4550,7 @@ func (x *RefundLine) String() string {
 func (*RefundLine) ProtoMessage() {}
 
 func (x *RefundLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4665,7 +4563,7 @@ func (x *RefundLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundLine.ProtoReflect.Descriptor instead.
 func (*RefundLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RefundLine) GetLineId() string {
@@ -4691,7 +4589,7 @@ type ReverseResponse struct {
 
 func (x *ReverseResponse) Reset() {
 	*x = ReverseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4703,7 +4601,7 @@ func (x *ReverseResponse) String() string {
 func (*ReverseResponse) ProtoMessage() {}
 
 func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4716,7 +4614,7 @@ func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseResponse.ProtoReflect.Descriptor instead.
 func (*ReverseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReverseResponse) GetOutcome() *Outcome {
@@ -4744,7 +4642,7 @@ type ReinstateRequest struct {
 
 func (x *ReinstateRequest) Reset() {
 	*x = ReinstateRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4756,7 +4654,7 @@ func (x *ReinstateRequest) String() string {
 func (*ReinstateRequest) ProtoMessage() {}
 
 func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4769,7 +4667,7 @@ func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateRequest.ProtoReflect.Descriptor instead.
 func (*ReinstateRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReinstateRequest) GetOrderId() string {
@@ -4823,7 +4721,7 @@ type ReinstateResponse struct {
 
 func (x *ReinstateResponse) Reset() {
 	*x = ReinstateResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4835,7 +4733,7 @@ func (x *ReinstateResponse) String() string {
 func (*ReinstateResponse) ProtoMessage() {}
 
 func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4848,7 +4746,7 @@ func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateResponse.ProtoReflect.Descriptor instead.
 func (*ReinstateResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReinstateResponse) GetOutcome() *Outcome {
@@ -4876,7 +4774,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4888,7 +4786,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4901,7 +4799,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ResolveRequest) GetOrderId() string {
@@ -4957,7 +4855,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4969,7 +4867,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4982,7 +4880,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ResolveResponse) GetResolution() Resolution {
@@ -5016,7 +4914,7 @@ type GetReservationRequest struct {
 
 func (x *GetReservationRequest) Reset() {
 	*x = GetReservationRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5028,7 +4926,7 @@ func (x *GetReservationRequest) String() string {
 func (*GetReservationRequest) ProtoMessage() {}
 
 func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5041,7 +4939,7 @@ func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationRequest.ProtoReflect.Descriptor instead.
 func (*GetReservationRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *GetReservationRequest) GetOrderId() string {
@@ -5068,7 +4966,7 @@ type GetReservationResponse struct {
 
 func (x *GetReservationResponse) Reset() {
 	*x = GetReservationResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5080,7 +4978,7 @@ func (x *GetReservationResponse) String() string {
 func (*GetReservationResponse) ProtoMessage() {}
 
 func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5093,7 +4991,7 @@ func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationResponse.ProtoReflect.Descriptor instead.
 func (*GetReservationResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{53}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GetReservationResponse) GetAttempts() []*Reservation {
@@ -5129,7 +5027,7 @@ type ListReservationsRequest struct {
 
 func (x *ListReservationsRequest) Reset() {
 	*x = ListReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5141,7 +5039,7 @@ func (x *ListReservationsRequest) String() string {
 func (*ListReservationsRequest) ProtoMessage() {}
 
 func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5154,7 +5052,7 @@ func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsRequest.ProtoReflect.Descriptor instead.
 func (*ListReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{54}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ListReservationsRequest) GetBudget() string {
@@ -5239,7 +5137,7 @@ type ListReservationsResponse struct {
 
 func (x *ListReservationsResponse) Reset() {
 	*x = ListReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5251,7 +5149,7 @@ func (x *ListReservationsResponse) String() string {
 func (*ListReservationsResponse) ProtoMessage() {}
 
 func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5264,7 +5162,7 @@ func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsResponse.ProtoReflect.Descriptor instead.
 func (*ListReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{55}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ListReservationsResponse) GetReservations() []*Reservation {
@@ -5317,7 +5215,7 @@ type FindReservationsRequest struct {
 
 func (x *FindReservationsRequest) Reset() {
 	*x = FindReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5329,7 +5227,7 @@ func (x *FindReservationsRequest) String() string {
 func (*FindReservationsRequest) ProtoMessage() {}
 
 func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5342,7 +5240,7 @@ func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsRequest.ProtoReflect.Descriptor instead.
 func (*FindReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{56}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *FindReservationsRequest) GetId() string {
@@ -5393,7 +5291,7 @@ type FindReservationsResponse struct {
 
 func (x *FindReservationsResponse) Reset() {
 	*x = FindReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5405,7 +5303,7 @@ func (x *FindReservationsResponse) String() string {
 func (*FindReservationsResponse) ProtoMessage() {}
 
 func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5418,7 +5316,7 @@ func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsResponse.ProtoReflect.Descriptor instead.
 func (*FindReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{57}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *FindReservationsResponse) GetReservations() []*Reservation {
@@ -5496,7 +5394,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5508,7 +5406,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5521,7 +5419,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{58}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Command) GetCommand() isCommand_Command {
@@ -5845,7 +5743,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5857,7 +5755,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5870,7 +5768,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{59}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ExecuteRequest) GetCommands() []*Command {
@@ -5912,7 +5810,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5924,7 +5822,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5937,7 +5835,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{60}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *CommandResult) GetResult() isCommandResult_Result {
@@ -6030,7 +5928,7 @@ type CommandError struct {
 
 func (x *CommandError) Reset() {
 	*x = CommandError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6042,7 +5940,7 @@ func (x *CommandError) String() string {
 func (*CommandError) ProtoMessage() {}
 
 func (x *CommandError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6055,7 +5953,7 @@ func (x *CommandError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandError.ProtoReflect.Descriptor instead.
 func (*CommandError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{61}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CommandError) GetCode() string {
@@ -6086,7 +5984,7 @@ type CartResult struct {
 
 func (x *CartResult) Reset() {
 	*x = CartResult{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6098,7 +5996,7 @@ func (x *CartResult) String() string {
 func (*CartResult) ProtoMessage() {}
 
 func (x *CartResult) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6111,7 +6009,7 @@ func (x *CartResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CartResult.ProtoReflect.Descriptor instead.
 func (*CartResult) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{62}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *CartResult) GetResult() isCartResult_Result {
@@ -6167,7 +6065,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6179,7 +6077,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6192,7 +6090,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{63}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ExecuteResponse) GetResults() []*CommandResult {
@@ -6230,7 +6128,7 @@ type ExecuteBulkRequest struct {
 
 func (x *ExecuteBulkRequest) Reset() {
 	*x = ExecuteBulkRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6242,7 +6140,7 @@ func (x *ExecuteBulkRequest) String() string {
 func (*ExecuteBulkRequest) ProtoMessage() {}
 
 func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6255,7 +6153,7 @@ func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{64}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ExecuteBulkRequest) GetTemplate() *Command {
@@ -6310,7 +6208,7 @@ type AttributeColumn struct {
 
 func (x *AttributeColumn) Reset() {
 	*x = AttributeColumn{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6322,7 +6220,7 @@ func (x *AttributeColumn) String() string {
 func (*AttributeColumn) ProtoMessage() {}
 
 func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6335,7 +6233,7 @@ func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttributeColumn.ProtoReflect.Descriptor instead.
 func (*AttributeColumn) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{65}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *AttributeColumn) GetValues() []string {
@@ -6356,7 +6254,7 @@ type RowError struct {
 
 func (x *RowError) Reset() {
 	*x = RowError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6368,7 +6266,7 @@ func (x *RowError) String() string {
 func (*RowError) ProtoMessage() {}
 
 func (x *RowError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6381,7 +6279,7 @@ func (x *RowError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowError.ProtoReflect.Descriptor instead.
 func (*RowError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{66}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RowError) GetRow() uint32 {
@@ -6412,7 +6310,7 @@ type ExecuteBulkResponse struct {
 
 func (x *ExecuteBulkResponse) Reset() {
 	*x = ExecuteBulkResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6424,7 +6322,7 @@ func (x *ExecuteBulkResponse) String() string {
 func (*ExecuteBulkResponse) ProtoMessage() {}
 
 func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6437,7 +6335,7 @@ func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{67}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ExecuteBulkResponse) GetStatuses() []RowStatus {
@@ -6491,7 +6389,7 @@ type PreviewRequest struct {
 
 func (x *PreviewRequest) Reset() {
 	*x = PreviewRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[68]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6503,7 +6401,7 @@ func (x *PreviewRequest) String() string {
 func (*PreviewRequest) ProtoMessage() {}
 
 func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[68]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6516,7 +6414,7 @@ func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRequest.ProtoReflect.Descriptor instead.
 func (*PreviewRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{68}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *PreviewRequest) GetOf() isPreviewRequest_Of {
@@ -6840,7 +6738,7 @@ type PreviewResponse struct {
 
 func (x *PreviewResponse) Reset() {
 	*x = PreviewResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[69]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6852,7 +6750,7 @@ func (x *PreviewResponse) String() string {
 func (*PreviewResponse) ProtoMessage() {}
 
 func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[69]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6865,7 +6763,7 @@ func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewResponse.ProtoReflect.Descriptor instead.
 func (*PreviewResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{69}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *PreviewResponse) GetResult() *CommandResult {
@@ -6929,7 +6827,7 @@ type WalletChange struct {
 
 func (x *WalletChange) Reset() {
 	*x = WalletChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[70]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6941,7 +6839,7 @@ func (x *WalletChange) String() string {
 func (*WalletChange) ProtoMessage() {}
 
 func (x *WalletChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[70]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6954,7 +6852,7 @@ func (x *WalletChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletChange.ProtoReflect.Descriptor instead.
 func (*WalletChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{70}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *WalletChange) GetBefore() *Wallet {
@@ -6983,7 +6881,7 @@ type LimitChange struct {
 
 func (x *LimitChange) Reset() {
 	*x = LimitChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[71]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6995,7 +6893,7 @@ func (x *LimitChange) String() string {
 func (*LimitChange) ProtoMessage() {}
 
 func (x *LimitChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[71]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7008,7 +6906,7 @@ func (x *LimitChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
 func (*LimitChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{71}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *LimitChange) GetBefore() *LimitUsage {
@@ -7029,7 +6927,7 @@ var File_coffer_v1_reservation_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x14coffer/v1/cart.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbd\x04\n" +
+	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x14coffer/v1/cart.proto\x1a\x16coffer/v1/credit.proto\x1a\x18coffer/v1/discount.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbd\x04\n" +
 	"\x10HoldCartResponse\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x1b\n" +
@@ -7071,7 +6969,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x0e\n" +
-	"\f_total_minor\"\xf4\x01\n" +
+	"\f_total_minor\"\x9b\x02\n" +
 	"\n" +
 	"PricedLine\x12#\n" +
 	"\aline_id\x18\x01 \x01(\tB\n" +
@@ -7081,7 +6979,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"priceMinor\x88\x01\x01\x12\x1a\n" +
 	"\bshipping\x18\x04 \x01(\bR\bshipping\x12\x1b\n" +
 	"\tgift_card\x18\x05 \x01(\bR\bgiftCard\x12$\n" +
-	"\ttax_minor\x18\x06 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\btaxMinorB\x0e\n" +
+	"\ttax_minor\x18\x06 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\btaxMinor\x12%\n" +
+	"\breplaces\x18\a \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\xc8\x01R\breplacesB\x0e\n" +
 	"\f_price_minor\"\xa9\x03\n" +
 	"\vCartBenefit\x12+\n" +
 	"\vbenefit_key\x18\x01 \x01(\tB\n" +
@@ -7125,7 +7024,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
 	"\x14ReleaseOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xdd\a\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xff\a\n" +
 	"\x12RefundOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12'\n" +
@@ -7149,7 +7048,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x124\n" +
 	"\x11gift_card_wallets\x18\x0e \x03(\tB\b\xbaH\x05\x92\x01\x02\x102R\x0fgiftCardWallets\x12/\n" +
 	"\x14gift_card_not_issued\x18\x10 \x01(\bR\x11giftCardNotIssued\x12,\n" +
-	"\x12gift_card_override\x18\x11 \x01(\bR\x10giftCardOverride\x12<\n" +
+	"\x12gift_card_override\x18\x11 \x01(\bR\x10giftCardOverride\x12 \n" +
+	"\vprovisional\x18\x13 \x01(\bR\vprovisional\x12<\n" +
 	"\x13expected_owed_minor\x18\x12 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x01R\x11expectedOwedMinor\x88\x01\x01\x1a?\n" +
 	"\x11AmountsMinorEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -7398,11 +7298,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\aline_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x06lineId\x12#\n" +
 	"\bquantity\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\bquantity\x12*\n" +
-	"\famount_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\"W\n" +
-	"\vQuoteFunder\x12'\n" +
-	"\tfunder_id\x18\x01 \x01(\tB\n" +
-	"\xbaH\ar\x05\x10\x01(\x80\x01R\bfunderId\x12\x1f\n" +
-	"\x06weight\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\x06weight\"?\n" +
+	"\famount_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\"?\n" +
 	"\x0fReserveResponse\x12,\n" +
 	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\x99\x03\n" +
 	"\rCommitRequest\x12%\n" +
@@ -7684,15 +7580,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x15ORDER_STATUS_RELEASED\x10\x03\x12\x15\n" +
 	"\x11ORDER_STATUS_PAID\x10\x04\x12 \n" +
 	"\x1cORDER_STATUS_PARTLY_REFUNDED\x10\x05\x12\x19\n" +
-	"\x15ORDER_STATUS_REFUNDED\x10\x06*\xce\x01\n" +
-	"\fOrderVerdict\x12\x1d\n" +
-	"\x19ORDER_VERDICT_UNSPECIFIED\x10\x00\x12\x18\n" +
-	"\x14ORDER_VERDICT_UNPAID\x10\x01\x12\x16\n" +
-	"\x12ORDER_VERDICT_SHIP\x10\x02\x12\x1b\n" +
-	"\x17ORDER_VERDICT_UNDERPAID\x10\x03\x12\x1a\n" +
-	"\x16ORDER_VERDICT_OVERPAID\x10\x04\x12\x1a\n" +
-	"\x16ORDER_VERDICT_REFUNDED\x10\x05\x12\x18\n" +
-	"\x14ORDER_VERDICT_REVIEW\x10\x06*n\n" +
+	"\x15ORDER_STATUS_REFUNDED\x10\x06*n\n" +
 	"\n" +
 	"Resolution\x12\x1a\n" +
 	"\x16RESOLUTION_UNSPECIFIED\x10\x00\x12\x16\n" +
@@ -7745,103 +7633,103 @@ func file_coffer_v1_reservation_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_reservation_proto_rawDescData
 }
 
-var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
+var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
 var file_coffer_v1_reservation_proto_goTypes = []any{
 	(OrderRefundState)(0),               // 0: coffer.v1.OrderRefundState
 	(OrderStatus)(0),                    // 1: coffer.v1.OrderStatus
-	(OrderVerdict)(0),                   // 2: coffer.v1.OrderVerdict
-	(Resolution)(0),                     // 3: coffer.v1.Resolution
-	(RowStatus)(0),                      // 4: coffer.v1.RowStatus
-	(*HoldCartResponse)(nil),            // 5: coffer.v1.HoldCartResponse
-	(*HoldOrderRequest)(nil),            // 6: coffer.v1.HoldOrderRequest
-	(*PricedLine)(nil),                  // 7: coffer.v1.PricedLine
-	(*CartBenefit)(nil),                 // 8: coffer.v1.CartBenefit
-	(*HoldOrderResponse)(nil),           // 9: coffer.v1.HoldOrderResponse
-	(*CommitOrderRequest)(nil),          // 10: coffer.v1.CommitOrderRequest
-	(*CommitOrderResponse)(nil),         // 11: coffer.v1.CommitOrderResponse
-	(*ReleaseOrderRequest)(nil),         // 12: coffer.v1.ReleaseOrderRequest
-	(*ReleaseOrderResponse)(nil),        // 13: coffer.v1.ReleaseOrderResponse
-	(*RefundOrderRequest)(nil),          // 14: coffer.v1.RefundOrderRequest
-	(*RefundOrderResponse)(nil),         // 15: coffer.v1.RefundOrderResponse
-	(*ReversePaymentRequest)(nil),       // 16: coffer.v1.ReversePaymentRequest
-	(*ReversePaymentResponse)(nil),      // 17: coffer.v1.ReversePaymentResponse
-	(*OrderRefund)(nil),                 // 18: coffer.v1.OrderRefund
-	(*OrderReturn)(nil),                 // 19: coffer.v1.OrderReturn
-	(*RefundShare)(nil),                 // 20: coffer.v1.RefundShare
-	(*GetOrderRequest)(nil),             // 21: coffer.v1.GetOrderRequest
-	(*GetOrderResponse)(nil),            // 22: coffer.v1.GetOrderResponse
-	(*PricedLineShares)(nil),            // 23: coffer.v1.PricedLineShares
-	(*StoreCredit)(nil),                 // 24: coffer.v1.StoreCredit
-	(*ListOrdersRequest)(nil),           // 25: coffer.v1.ListOrdersRequest
-	(*ListOrdersResponse)(nil),          // 26: coffer.v1.ListOrdersResponse
-	(*PaidOrder)(nil),                   // 27: coffer.v1.PaidOrder
-	(*ListOrdersToCollectRequest)(nil),  // 28: coffer.v1.ListOrdersToCollectRequest
-	(*ListOrdersToCollectResponse)(nil), // 29: coffer.v1.ListOrdersToCollectResponse
-	(*OrderToCollect)(nil),              // 30: coffer.v1.OrderToCollect
-	(*ListOwingOrdersRequest)(nil),      // 31: coffer.v1.ListOwingOrdersRequest
-	(*ListOwingOrdersResponse)(nil),     // 32: coffer.v1.ListOwingOrdersResponse
-	(*OwingOrder)(nil),                  // 33: coffer.v1.OwingOrder
-	(*OrderPayment)(nil),                // 34: coffer.v1.OrderPayment
-	(*Order)(nil),                       // 35: coffer.v1.Order
-	(*BenefitState)(nil),                // 36: coffer.v1.BenefitState
-	(*ReserveRequest)(nil),              // 37: coffer.v1.ReserveRequest
-	(*Quote)(nil),                       // 38: coffer.v1.Quote
-	(*QuoteLine)(nil),                   // 39: coffer.v1.QuoteLine
-	(*QuoteFunder)(nil),                 // 40: coffer.v1.QuoteFunder
-	(*ReserveResponse)(nil),             // 41: coffer.v1.ReserveResponse
-	(*CommitRequest)(nil),               // 42: coffer.v1.CommitRequest
-	(*CommitResponse)(nil),              // 43: coffer.v1.CommitResponse
-	(*ExtendRequest)(nil),               // 44: coffer.v1.ExtendRequest
-	(*ExtendResponse)(nil),              // 45: coffer.v1.ExtendResponse
-	(*ReleaseRequest)(nil),              // 46: coffer.v1.ReleaseRequest
-	(*ReleaseResponse)(nil),             // 47: coffer.v1.ReleaseResponse
-	(*ReclaimRequest)(nil),              // 48: coffer.v1.ReclaimRequest
-	(*ReclaimResponse)(nil),             // 49: coffer.v1.ReclaimResponse
-	(*ReverseRequest)(nil),              // 50: coffer.v1.ReverseRequest
-	(*RefundLine)(nil),                  // 51: coffer.v1.RefundLine
-	(*ReverseResponse)(nil),             // 52: coffer.v1.ReverseResponse
-	(*ReinstateRequest)(nil),            // 53: coffer.v1.ReinstateRequest
-	(*ReinstateResponse)(nil),           // 54: coffer.v1.ReinstateResponse
-	(*ResolveRequest)(nil),              // 55: coffer.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 56: coffer.v1.ResolveResponse
-	(*GetReservationRequest)(nil),       // 57: coffer.v1.GetReservationRequest
-	(*GetReservationResponse)(nil),      // 58: coffer.v1.GetReservationResponse
-	(*ListReservationsRequest)(nil),     // 59: coffer.v1.ListReservationsRequest
-	(*ListReservationsResponse)(nil),    // 60: coffer.v1.ListReservationsResponse
-	(*FindReservationsRequest)(nil),     // 61: coffer.v1.FindReservationsRequest
-	(*FindReservationsResponse)(nil),    // 62: coffer.v1.FindReservationsResponse
-	(*Command)(nil),                     // 63: coffer.v1.Command
-	(*ExecuteRequest)(nil),              // 64: coffer.v1.ExecuteRequest
-	(*CommandResult)(nil),               // 65: coffer.v1.CommandResult
-	(*CommandError)(nil),                // 66: coffer.v1.CommandError
-	(*CartResult)(nil),                  // 67: coffer.v1.CartResult
-	(*ExecuteResponse)(nil),             // 68: coffer.v1.ExecuteResponse
-	(*ExecuteBulkRequest)(nil),          // 69: coffer.v1.ExecuteBulkRequest
-	(*AttributeColumn)(nil),             // 70: coffer.v1.AttributeColumn
-	(*RowError)(nil),                    // 71: coffer.v1.RowError
-	(*ExecuteBulkResponse)(nil),         // 72: coffer.v1.ExecuteBulkResponse
-	(*PreviewRequest)(nil),              // 73: coffer.v1.PreviewRequest
-	(*PreviewResponse)(nil),             // 74: coffer.v1.PreviewResponse
-	(*WalletChange)(nil),                // 75: coffer.v1.WalletChange
-	(*LimitChange)(nil),                 // 76: coffer.v1.LimitChange
-	nil,                                 // 77: coffer.v1.HoldOrderRequest.AttributesEntry
-	nil,                                 // 78: coffer.v1.CommitOrderRequest.QuotesEntry
-	nil,                                 // 79: coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	nil,                                 // 80: coffer.v1.PricedLineShares.SharesMinorEntry
-	nil,                                 // 81: coffer.v1.ReserveRequest.AttributesEntry
-	nil,                                 // 82: coffer.v1.ListReservationsRequest.AttributesEntry
-	nil,                                 // 83: coffer.v1.ExecuteBulkRequest.AttributesEntry
-	(*AppliedBenefit)(nil),              // 84: coffer.v1.AppliedBenefit
-	(*RefusedBenefit)(nil),              // 85: coffer.v1.RefusedBenefit
-	(*CartLinePrice)(nil),               // 86: coffer.v1.CartLinePrice
-	(*timestamppb.Timestamp)(nil),       // 87: google.protobuf.Timestamp
-	(*NearMiss)(nil),                    // 88: coffer.v1.NearMiss
-	(*durationpb.Duration)(nil),         // 89: google.protobuf.Duration
-	(CodeType)(0),                       // 90: coffer.v1.CodeType
-	(ReversalWallets)(0),                // 91: coffer.v1.ReversalWallets
-	(ReservationState)(0),               // 92: coffer.v1.ReservationState
-	(Rounding)(0),                       // 93: coffer.v1.Rounding
+	(Resolution)(0),                     // 2: coffer.v1.Resolution
+	(RowStatus)(0),                      // 3: coffer.v1.RowStatus
+	(*HoldCartResponse)(nil),            // 4: coffer.v1.HoldCartResponse
+	(*HoldOrderRequest)(nil),            // 5: coffer.v1.HoldOrderRequest
+	(*PricedLine)(nil),                  // 6: coffer.v1.PricedLine
+	(*CartBenefit)(nil),                 // 7: coffer.v1.CartBenefit
+	(*HoldOrderResponse)(nil),           // 8: coffer.v1.HoldOrderResponse
+	(*CommitOrderRequest)(nil),          // 9: coffer.v1.CommitOrderRequest
+	(*CommitOrderResponse)(nil),         // 10: coffer.v1.CommitOrderResponse
+	(*ReleaseOrderRequest)(nil),         // 11: coffer.v1.ReleaseOrderRequest
+	(*ReleaseOrderResponse)(nil),        // 12: coffer.v1.ReleaseOrderResponse
+	(*RefundOrderRequest)(nil),          // 13: coffer.v1.RefundOrderRequest
+	(*RefundOrderResponse)(nil),         // 14: coffer.v1.RefundOrderResponse
+	(*ReversePaymentRequest)(nil),       // 15: coffer.v1.ReversePaymentRequest
+	(*ReversePaymentResponse)(nil),      // 16: coffer.v1.ReversePaymentResponse
+	(*OrderRefund)(nil),                 // 17: coffer.v1.OrderRefund
+	(*OrderReturn)(nil),                 // 18: coffer.v1.OrderReturn
+	(*RefundShare)(nil),                 // 19: coffer.v1.RefundShare
+	(*GetOrderRequest)(nil),             // 20: coffer.v1.GetOrderRequest
+	(*GetOrderResponse)(nil),            // 21: coffer.v1.GetOrderResponse
+	(*PricedLineShares)(nil),            // 22: coffer.v1.PricedLineShares
+	(*StoreCredit)(nil),                 // 23: coffer.v1.StoreCredit
+	(*ListOrdersRequest)(nil),           // 24: coffer.v1.ListOrdersRequest
+	(*ListOrdersResponse)(nil),          // 25: coffer.v1.ListOrdersResponse
+	(*PaidOrder)(nil),                   // 26: coffer.v1.PaidOrder
+	(*ListOrdersToCollectRequest)(nil),  // 27: coffer.v1.ListOrdersToCollectRequest
+	(*ListOrdersToCollectResponse)(nil), // 28: coffer.v1.ListOrdersToCollectResponse
+	(*OrderToCollect)(nil),              // 29: coffer.v1.OrderToCollect
+	(*ListOwingOrdersRequest)(nil),      // 30: coffer.v1.ListOwingOrdersRequest
+	(*ListOwingOrdersResponse)(nil),     // 31: coffer.v1.ListOwingOrdersResponse
+	(*OwingOrder)(nil),                  // 32: coffer.v1.OwingOrder
+	(*OrderPayment)(nil),                // 33: coffer.v1.OrderPayment
+	(*Order)(nil),                       // 34: coffer.v1.Order
+	(*BenefitState)(nil),                // 35: coffer.v1.BenefitState
+	(*ReserveRequest)(nil),              // 36: coffer.v1.ReserveRequest
+	(*Quote)(nil),                       // 37: coffer.v1.Quote
+	(*QuoteLine)(nil),                   // 38: coffer.v1.QuoteLine
+	(*ReserveResponse)(nil),             // 39: coffer.v1.ReserveResponse
+	(*CommitRequest)(nil),               // 40: coffer.v1.CommitRequest
+	(*CommitResponse)(nil),              // 41: coffer.v1.CommitResponse
+	(*ExtendRequest)(nil),               // 42: coffer.v1.ExtendRequest
+	(*ExtendResponse)(nil),              // 43: coffer.v1.ExtendResponse
+	(*ReleaseRequest)(nil),              // 44: coffer.v1.ReleaseRequest
+	(*ReleaseResponse)(nil),             // 45: coffer.v1.ReleaseResponse
+	(*ReclaimRequest)(nil),              // 46: coffer.v1.ReclaimRequest
+	(*ReclaimResponse)(nil),             // 47: coffer.v1.ReclaimResponse
+	(*ReverseRequest)(nil),              // 48: coffer.v1.ReverseRequest
+	(*RefundLine)(nil),                  // 49: coffer.v1.RefundLine
+	(*ReverseResponse)(nil),             // 50: coffer.v1.ReverseResponse
+	(*ReinstateRequest)(nil),            // 51: coffer.v1.ReinstateRequest
+	(*ReinstateResponse)(nil),           // 52: coffer.v1.ReinstateResponse
+	(*ResolveRequest)(nil),              // 53: coffer.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 54: coffer.v1.ResolveResponse
+	(*GetReservationRequest)(nil),       // 55: coffer.v1.GetReservationRequest
+	(*GetReservationResponse)(nil),      // 56: coffer.v1.GetReservationResponse
+	(*ListReservationsRequest)(nil),     // 57: coffer.v1.ListReservationsRequest
+	(*ListReservationsResponse)(nil),    // 58: coffer.v1.ListReservationsResponse
+	(*FindReservationsRequest)(nil),     // 59: coffer.v1.FindReservationsRequest
+	(*FindReservationsResponse)(nil),    // 60: coffer.v1.FindReservationsResponse
+	(*Command)(nil),                     // 61: coffer.v1.Command
+	(*ExecuteRequest)(nil),              // 62: coffer.v1.ExecuteRequest
+	(*CommandResult)(nil),               // 63: coffer.v1.CommandResult
+	(*CommandError)(nil),                // 64: coffer.v1.CommandError
+	(*CartResult)(nil),                  // 65: coffer.v1.CartResult
+	(*ExecuteResponse)(nil),             // 66: coffer.v1.ExecuteResponse
+	(*ExecuteBulkRequest)(nil),          // 67: coffer.v1.ExecuteBulkRequest
+	(*AttributeColumn)(nil),             // 68: coffer.v1.AttributeColumn
+	(*RowError)(nil),                    // 69: coffer.v1.RowError
+	(*ExecuteBulkResponse)(nil),         // 70: coffer.v1.ExecuteBulkResponse
+	(*PreviewRequest)(nil),              // 71: coffer.v1.PreviewRequest
+	(*PreviewResponse)(nil),             // 72: coffer.v1.PreviewResponse
+	(*WalletChange)(nil),                // 73: coffer.v1.WalletChange
+	(*LimitChange)(nil),                 // 74: coffer.v1.LimitChange
+	nil,                                 // 75: coffer.v1.HoldOrderRequest.AttributesEntry
+	nil,                                 // 76: coffer.v1.CommitOrderRequest.QuotesEntry
+	nil,                                 // 77: coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	nil,                                 // 78: coffer.v1.PricedLineShares.SharesMinorEntry
+	nil,                                 // 79: coffer.v1.ReserveRequest.AttributesEntry
+	nil,                                 // 80: coffer.v1.ListReservationsRequest.AttributesEntry
+	nil,                                 // 81: coffer.v1.ExecuteBulkRequest.AttributesEntry
+	(*AppliedBenefit)(nil),              // 82: coffer.v1.AppliedBenefit
+	(*RefusedBenefit)(nil),              // 83: coffer.v1.RefusedBenefit
+	(*CartLinePrice)(nil),               // 84: coffer.v1.CartLinePrice
+	(*timestamppb.Timestamp)(nil),       // 85: google.protobuf.Timestamp
+	(*NearMiss)(nil),                    // 86: coffer.v1.NearMiss
+	(*durationpb.Duration)(nil),         // 87: google.protobuf.Duration
+	(CodeType)(0),                       // 88: coffer.v1.CodeType
+	(ReversalWallets)(0),                // 89: coffer.v1.ReversalWallets
+	(OrderVerdict)(0),                   // 90: coffer.v1.OrderVerdict
+	(ReservationState)(0),               // 91: coffer.v1.ReservationState
+	(Rounding)(0),                       // 92: coffer.v1.Rounding
+	(*QuoteFunder)(nil),                 // 93: coffer.v1.QuoteFunder
 	(*Outcome)(nil),                     // 94: coffer.v1.Outcome
 	(Operation)(0),                      // 95: coffer.v1.Operation
 	(*ErrorDetail)(nil),                 // 96: coffer.v1.ErrorDetail
@@ -7877,122 +7765,122 @@ var file_coffer_v1_reservation_proto_goTypes = []any{
 	(*LimitUsage)(nil),                  // 126: coffer.v1.LimitUsage
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
-	84,  // 0: coffer.v1.HoldCartResponse.applied:type_name -> coffer.v1.AppliedBenefit
-	85,  // 1: coffer.v1.HoldCartResponse.refused:type_name -> coffer.v1.RefusedBenefit
-	86,  // 2: coffer.v1.HoldCartResponse.lines:type_name -> coffer.v1.CartLinePrice
-	87,  // 3: coffer.v1.HoldCartResponse.expire_time:type_name -> google.protobuf.Timestamp
-	6,   // 4: coffer.v1.HoldCartResponse.hold:type_name -> coffer.v1.HoldOrderRequest
-	88,  // 5: coffer.v1.HoldCartResponse.near_misses:type_name -> coffer.v1.NearMiss
-	8,   // 6: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
-	89,  // 7: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
-	77,  // 8: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
-	7,   // 9: coffer.v1.HoldOrderRequest.lines:type_name -> coffer.v1.PricedLine
-	38,  // 10: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
-	90,  // 11: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
-	35,  // 12: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
-	78,  // 13: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
-	87,  // 14: coffer.v1.CommitOrderRequest.collect_by_time:type_name -> google.protobuf.Timestamp
-	35,  // 15: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
-	35,  // 16: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
-	51,  // 17: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
-	79,  // 18: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	35,  // 19: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
-	91,  // 20: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
-	35,  // 21: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
+	82,  // 0: coffer.v1.HoldCartResponse.applied:type_name -> coffer.v1.AppliedBenefit
+	83,  // 1: coffer.v1.HoldCartResponse.refused:type_name -> coffer.v1.RefusedBenefit
+	84,  // 2: coffer.v1.HoldCartResponse.lines:type_name -> coffer.v1.CartLinePrice
+	85,  // 3: coffer.v1.HoldCartResponse.expire_time:type_name -> google.protobuf.Timestamp
+	5,   // 4: coffer.v1.HoldCartResponse.hold:type_name -> coffer.v1.HoldOrderRequest
+	86,  // 5: coffer.v1.HoldCartResponse.near_misses:type_name -> coffer.v1.NearMiss
+	7,   // 6: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
+	87,  // 7: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
+	75,  // 8: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
+	6,   // 9: coffer.v1.HoldOrderRequest.lines:type_name -> coffer.v1.PricedLine
+	37,  // 10: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
+	88,  // 11: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
+	34,  // 12: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
+	76,  // 13: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
+	85,  // 14: coffer.v1.CommitOrderRequest.collect_by_time:type_name -> google.protobuf.Timestamp
+	34,  // 15: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
+	34,  // 16: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
+	49,  // 17: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
+	77,  // 18: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	34,  // 19: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
+	89,  // 20: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
+	34,  // 21: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
 	0,   // 22: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
-	20,  // 23: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
-	19,  // 24: coffer.v1.OrderRefund.returned:type_name -> coffer.v1.OrderReturn
-	51,  // 25: coffer.v1.OrderReturn.lines:type_name -> coffer.v1.RefundLine
-	35,  // 26: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
+	19,  // 23: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
+	18,  // 24: coffer.v1.OrderRefund.returned:type_name -> coffer.v1.OrderReturn
+	49,  // 25: coffer.v1.OrderReturn.lines:type_name -> coffer.v1.RefundLine
+	34,  // 26: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
 	1,   // 27: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
-	18,  // 28: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
-	34,  // 29: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
-	23,  // 30: coffer.v1.GetOrderResponse.lines:type_name -> coffer.v1.PricedLineShares
-	24,  // 31: coffer.v1.GetOrderResponse.store_credits:type_name -> coffer.v1.StoreCredit
-	7,   // 32: coffer.v1.PricedLineShares.line:type_name -> coffer.v1.PricedLine
-	80,  // 33: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
-	27,  // 34: coffer.v1.ListOrdersResponse.orders:type_name -> coffer.v1.PaidOrder
-	87,  // 35: coffer.v1.PaidOrder.pay_time:type_name -> google.protobuf.Timestamp
-	2,   // 36: coffer.v1.PaidOrder.verdict:type_name -> coffer.v1.OrderVerdict
-	30,  // 37: coffer.v1.ListOrdersToCollectResponse.orders:type_name -> coffer.v1.OrderToCollect
-	87,  // 38: coffer.v1.OrderToCollect.start_time:type_name -> google.protobuf.Timestamp
-	87,  // 39: coffer.v1.OrderToCollect.collect_by_time:type_name -> google.protobuf.Timestamp
-	33,  // 40: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
-	87,  // 41: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
-	36,  // 42: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
-	18,  // 43: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
-	2,   // 44: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
-	87,  // 45: coffer.v1.Order.collect_by_time:type_name -> google.protobuf.Timestamp
-	92,  // 46: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
-	87,  // 47: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
-	89,  // 48: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
-	38,  // 49: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
-	81,  // 50: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	90,  // 51: coffer.v1.ReserveRequest.code_type:type_name -> coffer.v1.CodeType
-	93,  // 52: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
-	39,  // 53: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
-	40,  // 54: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
+	17,  // 28: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
+	33,  // 29: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
+	22,  // 30: coffer.v1.GetOrderResponse.lines:type_name -> coffer.v1.PricedLineShares
+	23,  // 31: coffer.v1.GetOrderResponse.store_credits:type_name -> coffer.v1.StoreCredit
+	6,   // 32: coffer.v1.PricedLineShares.line:type_name -> coffer.v1.PricedLine
+	78,  // 33: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
+	26,  // 34: coffer.v1.ListOrdersResponse.orders:type_name -> coffer.v1.PaidOrder
+	85,  // 35: coffer.v1.PaidOrder.pay_time:type_name -> google.protobuf.Timestamp
+	90,  // 36: coffer.v1.PaidOrder.verdict:type_name -> coffer.v1.OrderVerdict
+	29,  // 37: coffer.v1.ListOrdersToCollectResponse.orders:type_name -> coffer.v1.OrderToCollect
+	85,  // 38: coffer.v1.OrderToCollect.start_time:type_name -> google.protobuf.Timestamp
+	85,  // 39: coffer.v1.OrderToCollect.collect_by_time:type_name -> google.protobuf.Timestamp
+	32,  // 40: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
+	85,  // 41: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
+	35,  // 42: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
+	17,  // 43: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
+	90,  // 44: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
+	85,  // 45: coffer.v1.Order.collect_by_time:type_name -> google.protobuf.Timestamp
+	91,  // 46: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
+	85,  // 47: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
+	87,  // 48: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	37,  // 49: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
+	79,  // 50: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
+	88,  // 51: coffer.v1.ReserveRequest.code_type:type_name -> coffer.v1.CodeType
+	92,  // 52: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	38,  // 53: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
+	93,  // 54: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
 	94,  // 55: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
-	38,  // 56: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
+	37,  // 56: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
 	94,  // 57: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	89,  // 58: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	87,  // 58: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
 	94,  // 59: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
 	94,  // 60: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
 	94,  // 61: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	51,  // 62: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
+	49,  // 62: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
 	94,  // 63: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
 	94,  // 64: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
 	95,  // 65: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
-	3,   // 66: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
+	2,   // 66: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
 	94,  // 67: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
 	96,  // 68: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
 	97,  // 69: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	92,  // 70: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	89,  // 71: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	89,  // 72: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	82,  // 73: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	91,  // 70: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	87,  // 71: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	87,  // 72: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	80,  // 73: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
 	97,  // 74: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
 	98,  // 75: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
 	97,  // 76: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
 	98,  // 77: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
-	37,  // 78: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
-	42,  // 79: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
-	44,  // 80: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
-	46,  // 81: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
-	48,  // 82: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
-	50,  // 83: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
-	53,  // 84: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
-	55,  // 85: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
-	6,   // 86: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
-	10,  // 87: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
-	12,  // 88: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
-	14,  // 89: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
-	16,  // 90: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
+	36,  // 78: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
+	40,  // 79: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
+	42,  // 80: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
+	44,  // 81: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
+	46,  // 82: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
+	48,  // 83: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
+	51,  // 84: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
+	53,  // 85: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
+	5,   // 86: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
+	9,   // 87: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
+	11,  // 88: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
+	13,  // 89: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
+	15,  // 90: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
 	99,  // 91: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
 	100, // 92: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
 	101, // 93: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
 	102, // 94: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
 	103, // 95: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
 	104, // 96: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
-	63,  // 97: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
+	61,  // 97: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
 	105, // 98: coffer.v1.ExecuteRequest.price_carts:type_name -> coffer.v1.HoldCartRequest
 	105, // 99: coffer.v1.ExecuteRequest.hold_carts:type_name -> coffer.v1.HoldCartRequest
 	94,  // 100: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
-	56,  // 101: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
-	66,  // 102: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
-	35,  // 103: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
-	35,  // 104: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
+	54,  // 101: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
+	64,  // 102: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
+	34,  // 103: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
+	34,  // 104: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
 	96,  // 105: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
-	5,   // 106: coffer.v1.CartResult.cart:type_name -> coffer.v1.HoldCartResponse
-	66,  // 107: coffer.v1.CartResult.error:type_name -> coffer.v1.CommandError
-	65,  // 108: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
-	67,  // 109: coffer.v1.ExecuteResponse.cart_results:type_name -> coffer.v1.CartResult
-	63,  // 110: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
-	83,  // 111: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
-	66,  // 112: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
-	4,   // 113: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
-	71,  // 114: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
-	63,  // 115: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
+	4,   // 106: coffer.v1.CartResult.cart:type_name -> coffer.v1.HoldCartResponse
+	64,  // 107: coffer.v1.CartResult.error:type_name -> coffer.v1.CommandError
+	63,  // 108: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
+	65,  // 109: coffer.v1.ExecuteResponse.cart_results:type_name -> coffer.v1.CartResult
+	61,  // 110: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
+	81,  // 111: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
+	64,  // 112: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
+	3,   // 113: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
+	69,  // 114: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
+	61,  // 115: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
 	106, // 116: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
 	107, // 117: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
 	108, // 118: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
@@ -8010,68 +7898,68 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	120, // 130: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
 	121, // 131: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
 	122, // 132: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
-	65,  // 133: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	63,  // 133: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
 	123, // 134: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
 	123, // 135: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	76,  // 136: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	74,  // 136: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
 	124, // 137: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	75,  // 138: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
+	73,  // 138: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
 	125, // 139: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
 	125, // 140: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
 	126, // 141: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
 	126, // 142: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	38,  // 143: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	70,  // 144: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	37,  // 143: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	68,  // 144: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
 	105, // 145: coffer.v1.ReservationService.PriceCart:input_type -> coffer.v1.HoldCartRequest
 	105, // 146: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
-	6,   // 147: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	10,  // 148: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	12,  // 149: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	14,  // 150: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	16,  // 151: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
-	21,  // 152: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	25,  // 153: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
-	28,  // 154: coffer.v1.ReservationService.ListOrdersToCollect:input_type -> coffer.v1.ListOrdersToCollectRequest
-	31,  // 155: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
-	37,  // 156: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	42,  // 157: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	44,  // 158: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	46,  // 159: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	48,  // 160: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	50,  // 161: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	53,  // 162: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	55,  // 163: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	57,  // 164: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	59,  // 165: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	61,  // 166: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	73,  // 167: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	64,  // 168: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	69,  // 169: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	5,   // 170: coffer.v1.ReservationService.PriceCart:output_type -> coffer.v1.HoldCartResponse
-	5,   // 171: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
-	9,   // 172: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	11,  // 173: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	13,  // 174: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	15,  // 175: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	17,  // 176: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
-	22,  // 177: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	26,  // 178: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
-	29,  // 179: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
-	32,  // 180: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
-	41,  // 181: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	43,  // 182: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	45,  // 183: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	47,  // 184: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	49,  // 185: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	52,  // 186: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	54,  // 187: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	56,  // 188: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	58,  // 189: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	60,  // 190: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	62,  // 191: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	74,  // 192: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	68,  // 193: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	72,  // 194: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	5,   // 147: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	9,   // 148: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	11,  // 149: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	13,  // 150: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	15,  // 151: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
+	20,  // 152: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	24,  // 153: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
+	27,  // 154: coffer.v1.ReservationService.ListOrdersToCollect:input_type -> coffer.v1.ListOrdersToCollectRequest
+	30,  // 155: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
+	36,  // 156: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	40,  // 157: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	42,  // 158: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	44,  // 159: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	46,  // 160: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	48,  // 161: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	51,  // 162: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	53,  // 163: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	55,  // 164: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	57,  // 165: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	59,  // 166: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	71,  // 167: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	62,  // 168: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	67,  // 169: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	4,   // 170: coffer.v1.ReservationService.PriceCart:output_type -> coffer.v1.HoldCartResponse
+	4,   // 171: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
+	8,   // 172: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	10,  // 173: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	12,  // 174: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	14,  // 175: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	16,  // 176: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	21,  // 177: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	25,  // 178: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
+	28,  // 179: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
+	31,  // 180: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
+	39,  // 181: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	41,  // 182: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	43,  // 183: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	45,  // 184: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	47,  // 185: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	50,  // 186: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	52,  // 187: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	54,  // 188: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	56,  // 189: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	58,  // 190: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	60,  // 191: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	72,  // 192: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	66,  // 193: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	70,  // 194: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
 	170, // [170:195] is the sub-list for method output_type
 	145, // [145:170] is the sub-list for method input_type
 	145, // [145:145] is the sub-list for extension type_name
@@ -8087,6 +7975,7 @@ func file_coffer_v1_reservation_proto_init() {
 	file_coffer_v1_budget_proto_init()
 	file_coffer_v1_cart_proto_init()
 	file_coffer_v1_credit_proto_init()
+	file_coffer_v1_discount_proto_init()
 	file_coffer_v1_event_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_reservation_proto_msgTypes[1].OneofWrappers = []any{}
@@ -8097,9 +7986,9 @@ func file_coffer_v1_reservation_proto_init() {
 	file_coffer_v1_reservation_proto_msgTypes[13].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[29].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[30].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[37].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[43].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[58].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[36].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[42].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[57].OneofWrappers = []any{
 		(*Command_Reserve)(nil),
 		(*Command_Commit)(nil),
 		(*Command_Extend)(nil),
@@ -8120,17 +8009,17 @@ func file_coffer_v1_reservation_proto_init() {
 		(*Command_Settle)(nil),
 		(*Command_ReleaseHold)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[60].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[59].OneofWrappers = []any{
 		(*CommandResult_Outcome)(nil),
 		(*CommandResult_Resolution)(nil),
 		(*CommandResult_Error)(nil),
 		(*CommandResult_Order)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[62].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[61].OneofWrappers = []any{
 		(*CartResult_Cart)(nil),
 		(*CartResult_Error)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[68].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[67].OneofWrappers = []any{
 		(*PreviewRequest_Command)(nil),
 		(*PreviewRequest_Fund)(nil),
 		(*PreviewRequest_Defund)(nil),
@@ -8156,8 +8045,8 @@ func file_coffer_v1_reservation_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_reservation_proto_rawDesc), len(file_coffer_v1_reservation_proto_rawDesc)),
-			NumEnums:      5,
-			NumMessages:   79,
+			NumEnums:      4,
+			NumMessages:   78,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

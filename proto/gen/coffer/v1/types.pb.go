@@ -642,6 +642,78 @@ func (Availability) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_types_proto_rawDescGZIP(), []int{6}
 }
 
+// OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are
+// spent and the payments that stand.
+type OrderVerdict int32
+
+const (
+	// The id has reservations, which have no verdict.
+	OrderVerdict_ORDER_VERDICT_UNSPECIFIED OrderVerdict = 0
+	// Nothing is paid, or all has gone back with a payment.
+	OrderVerdict_ORDER_VERDICT_UNPAID OrderVerdict = 1
+	// Ship verdict_revision: the customer has given exactly its total, or a person has accepted the difference.
+	OrderVerdict_ORDER_VERDICT_SHIP OrderVerdict = 2
+	// The customer has given too little. Unless a payment is still to be captured, collect the difference, refund the
+	// order, or accept the difference in its case.
+	OrderVerdict_ORDER_VERDICT_UNDERPAID OrderVerdict = 3
+	// The customer has given too much. Pay the difference back, and report that with ReversePayment.
+	OrderVerdict_ORDER_VERDICT_OVERPAID OrderVerdict = 4
+	// The whole order is refunded. Only shipping and fees are left, and money may still be owed.
+	OrderVerdict_ORDER_VERDICT_REFUNDED OrderVerdict = 5
+	// Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being changed, is
+	// archived, or shares its id with a reservation.
+	OrderVerdict_ORDER_VERDICT_REVIEW OrderVerdict = 6
+)
+
+// Enum value maps for OrderVerdict.
+var (
+	OrderVerdict_name = map[int32]string{
+		0: "ORDER_VERDICT_UNSPECIFIED",
+		1: "ORDER_VERDICT_UNPAID",
+		2: "ORDER_VERDICT_SHIP",
+		3: "ORDER_VERDICT_UNDERPAID",
+		4: "ORDER_VERDICT_OVERPAID",
+		5: "ORDER_VERDICT_REFUNDED",
+		6: "ORDER_VERDICT_REVIEW",
+	}
+	OrderVerdict_value = map[string]int32{
+		"ORDER_VERDICT_UNSPECIFIED": 0,
+		"ORDER_VERDICT_UNPAID":      1,
+		"ORDER_VERDICT_SHIP":        2,
+		"ORDER_VERDICT_UNDERPAID":   3,
+		"ORDER_VERDICT_OVERPAID":    4,
+		"ORDER_VERDICT_REFUNDED":    5,
+		"ORDER_VERDICT_REVIEW":      6,
+	}
+)
+
+func (x OrderVerdict) Enum() *OrderVerdict {
+	p := new(OrderVerdict)
+	*p = x
+	return p
+}
+
+func (x OrderVerdict) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (OrderVerdict) Descriptor() protoreflect.EnumDescriptor {
+	return file_coffer_v1_types_proto_enumTypes[7].Descriptor()
+}
+
+func (OrderVerdict) Type() protoreflect.EnumType {
+	return &file_coffer_v1_types_proto_enumTypes[7]
+}
+
+func (x OrderVerdict) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use OrderVerdict.Descriptor instead.
+func (OrderVerdict) EnumDescriptor() ([]byte, []int) {
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{7}
+}
+
 // Balances contains the totals of a bucket or budget. They always satisfy available + reserved + committed - reversed =
 // funded.
 type Balances struct {
@@ -2825,7 +2897,15 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x14AVAILABILITY_REVOKED\x10\r\x12\x19\n" +
 	"\x15AVAILABILITY_REPLACED\x10\x0e\x12\x15\n" +
 	"\x11AVAILABILITY_HELD\x10\x0f\x12\"\n" +
-	"\x1eAVAILABILITY_AWAITING_APPROVAL\x10\x10B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
+	"\x1eAVAILABILITY_AWAITING_APPROVAL\x10\x10*\xce\x01\n" +
+	"\fOrderVerdict\x12\x1d\n" +
+	"\x19ORDER_VERDICT_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14ORDER_VERDICT_UNPAID\x10\x01\x12\x16\n" +
+	"\x12ORDER_VERDICT_SHIP\x10\x02\x12\x1b\n" +
+	"\x17ORDER_VERDICT_UNDERPAID\x10\x03\x12\x1a\n" +
+	"\x16ORDER_VERDICT_OVERPAID\x10\x04\x12\x1a\n" +
+	"\x16ORDER_VERDICT_REFUNDED\x10\x05\x12\x18\n" +
+	"\x14ORDER_VERDICT_REVIEW\x10\x06B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
 	file_coffer_v1_types_proto_rawDescOnce sync.Once
@@ -2839,7 +2919,7 @@ func file_coffer_v1_types_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_types_proto_rawDescData
 }
 
-var file_coffer_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_coffer_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
 var file_coffer_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_coffer_v1_types_proto_goTypes = []any{
 	(ReservationState)(0),         // 0: coffer.v1.ReservationState
@@ -2849,60 +2929,61 @@ var file_coffer_v1_types_proto_goTypes = []any{
 	(CodeType)(0),                 // 4: coffer.v1.CodeType
 	(ReversalWallets)(0),          // 5: coffer.v1.ReversalWallets
 	(Availability)(0),             // 6: coffer.v1.Availability
-	(*Balances)(nil),              // 7: coffer.v1.Balances
-	(*Outcome)(nil),               // 8: coffer.v1.Outcome
-	(*ModelUsage)(nil),            // 9: coffer.v1.ModelUsage
-	(*Reservation)(nil),           // 10: coffer.v1.Reservation
-	(*Allocation)(nil),            // 11: coffer.v1.Allocation
-	(*AllocationLine)(nil),        // 12: coffer.v1.AllocationLine
-	(*FunderShare)(nil),           // 13: coffer.v1.FunderShare
-	(*AllocationRefund)(nil),      // 14: coffer.v1.AllocationRefund
-	(*AllocationRefundLine)(nil),  // 15: coffer.v1.AllocationRefundLine
-	(*Receipt)(nil),               // 16: coffer.v1.Receipt
-	(*GrantShare)(nil),            // 17: coffer.v1.GrantShare
-	(*Entry)(nil),                 // 18: coffer.v1.Entry
-	(*TimelineEvent)(nil),         // 19: coffer.v1.TimelineEvent
-	(*ErrorDetail)(nil),           // 20: coffer.v1.ErrorDetail
-	(*BenefitError)(nil),          // 21: coffer.v1.BenefitError
-	(*LimitUsage)(nil),            // 22: coffer.v1.LimitUsage
-	(*RegionConfirmations)(nil),   // 23: coffer.v1.RegionConfirmations
-	nil,                           // 24: coffer.v1.Reservation.AttributesEntry
-	nil,                           // 25: coffer.v1.LimitUsage.AttributesEntry
-	(*timestamppb.Timestamp)(nil), // 26: google.protobuf.Timestamp
+	(OrderVerdict)(0),             // 7: coffer.v1.OrderVerdict
+	(*Balances)(nil),              // 8: coffer.v1.Balances
+	(*Outcome)(nil),               // 9: coffer.v1.Outcome
+	(*ModelUsage)(nil),            // 10: coffer.v1.ModelUsage
+	(*Reservation)(nil),           // 11: coffer.v1.Reservation
+	(*Allocation)(nil),            // 12: coffer.v1.Allocation
+	(*AllocationLine)(nil),        // 13: coffer.v1.AllocationLine
+	(*FunderShare)(nil),           // 14: coffer.v1.FunderShare
+	(*AllocationRefund)(nil),      // 15: coffer.v1.AllocationRefund
+	(*AllocationRefundLine)(nil),  // 16: coffer.v1.AllocationRefundLine
+	(*Receipt)(nil),               // 17: coffer.v1.Receipt
+	(*GrantShare)(nil),            // 18: coffer.v1.GrantShare
+	(*Entry)(nil),                 // 19: coffer.v1.Entry
+	(*TimelineEvent)(nil),         // 20: coffer.v1.TimelineEvent
+	(*ErrorDetail)(nil),           // 21: coffer.v1.ErrorDetail
+	(*BenefitError)(nil),          // 22: coffer.v1.BenefitError
+	(*LimitUsage)(nil),            // 23: coffer.v1.LimitUsage
+	(*RegionConfirmations)(nil),   // 24: coffer.v1.RegionConfirmations
+	nil,                           // 25: coffer.v1.Reservation.AttributesEntry
+	nil,                           // 26: coffer.v1.LimitUsage.AttributesEntry
+	(*timestamppb.Timestamp)(nil), // 27: google.protobuf.Timestamp
 }
 var file_coffer_v1_types_proto_depIdxs = []int32{
 	0,  // 0: coffer.v1.Outcome.state:type_name -> coffer.v1.ReservationState
-	26, // 1: coffer.v1.Outcome.expire_time:type_name -> google.protobuf.Timestamp
-	26, // 2: coffer.v1.Outcome.time:type_name -> google.protobuf.Timestamp
+	27, // 1: coffer.v1.Outcome.expire_time:type_name -> google.protobuf.Timestamp
+	27, // 2: coffer.v1.Outcome.time:type_name -> google.protobuf.Timestamp
 	0,  // 3: coffer.v1.Reservation.state:type_name -> coffer.v1.ReservationState
-	26, // 4: coffer.v1.Reservation.create_time:type_name -> google.protobuf.Timestamp
-	26, // 5: coffer.v1.Reservation.expire_time:type_name -> google.protobuf.Timestamp
-	16, // 6: coffer.v1.Reservation.receipts:type_name -> coffer.v1.Receipt
-	11, // 7: coffer.v1.Reservation.allocation:type_name -> coffer.v1.Allocation
-	24, // 8: coffer.v1.Reservation.attributes:type_name -> coffer.v1.Reservation.AttributesEntry
+	27, // 4: coffer.v1.Reservation.create_time:type_name -> google.protobuf.Timestamp
+	27, // 5: coffer.v1.Reservation.expire_time:type_name -> google.protobuf.Timestamp
+	17, // 6: coffer.v1.Reservation.receipts:type_name -> coffer.v1.Receipt
+	12, // 7: coffer.v1.Reservation.allocation:type_name -> coffer.v1.Allocation
+	25, // 8: coffer.v1.Reservation.attributes:type_name -> coffer.v1.Reservation.AttributesEntry
 	3,  // 9: coffer.v1.Allocation.rounding:type_name -> coffer.v1.Rounding
-	12, // 10: coffer.v1.Allocation.lines:type_name -> coffer.v1.AllocationLine
-	14, // 11: coffer.v1.Allocation.refunds:type_name -> coffer.v1.AllocationRefund
-	13, // 12: coffer.v1.AllocationLine.funders:type_name -> coffer.v1.FunderShare
-	15, // 13: coffer.v1.AllocationRefund.lines:type_name -> coffer.v1.AllocationRefundLine
+	13, // 10: coffer.v1.Allocation.lines:type_name -> coffer.v1.AllocationLine
+	15, // 11: coffer.v1.Allocation.refunds:type_name -> coffer.v1.AllocationRefund
+	14, // 12: coffer.v1.AllocationLine.funders:type_name -> coffer.v1.FunderShare
+	16, // 13: coffer.v1.AllocationRefund.lines:type_name -> coffer.v1.AllocationRefundLine
 	1,  // 14: coffer.v1.Receipt.operation:type_name -> coffer.v1.Operation
-	8,  // 15: coffer.v1.Receipt.outcome:type_name -> coffer.v1.Outcome
-	17, // 16: coffer.v1.Receipt.grants:type_name -> coffer.v1.GrantShare
-	9,  // 17: coffer.v1.Receipt.usage:type_name -> coffer.v1.ModelUsage
+	9,  // 15: coffer.v1.Receipt.outcome:type_name -> coffer.v1.Outcome
+	18, // 16: coffer.v1.Receipt.grants:type_name -> coffer.v1.GrantShare
+	10, // 17: coffer.v1.Receipt.usage:type_name -> coffer.v1.ModelUsage
 	2,  // 18: coffer.v1.Entry.type:type_name -> coffer.v1.EntryType
-	26, // 19: coffer.v1.Entry.time:type_name -> google.protobuf.Timestamp
-	7,  // 20: coffer.v1.Entry.delta:type_name -> coffer.v1.Balances
-	7,  // 21: coffer.v1.Entry.after:type_name -> coffer.v1.Balances
-	26, // 22: coffer.v1.TimelineEvent.time:type_name -> google.protobuf.Timestamp
+	27, // 19: coffer.v1.Entry.time:type_name -> google.protobuf.Timestamp
+	8,  // 20: coffer.v1.Entry.delta:type_name -> coffer.v1.Balances
+	8,  // 21: coffer.v1.Entry.after:type_name -> coffer.v1.Balances
+	27, // 22: coffer.v1.TimelineEvent.time:type_name -> google.protobuf.Timestamp
 	1,  // 23: coffer.v1.TimelineEvent.operation:type_name -> coffer.v1.Operation
-	18, // 24: coffer.v1.TimelineEvent.entry:type_name -> coffer.v1.Entry
-	26, // 25: coffer.v1.TimelineEvent.last_time:type_name -> google.protobuf.Timestamp
-	8,  // 26: coffer.v1.ErrorDetail.spent:type_name -> coffer.v1.Outcome
-	22, // 27: coffer.v1.ErrorDetail.limits:type_name -> coffer.v1.LimitUsage
-	21, // 28: coffer.v1.ErrorDetail.benefits:type_name -> coffer.v1.BenefitError
-	20, // 29: coffer.v1.BenefitError.detail:type_name -> coffer.v1.ErrorDetail
-	25, // 30: coffer.v1.LimitUsage.attributes:type_name -> coffer.v1.LimitUsage.AttributesEntry
-	26, // 31: coffer.v1.LimitUsage.renew_time:type_name -> google.protobuf.Timestamp
+	19, // 24: coffer.v1.TimelineEvent.entry:type_name -> coffer.v1.Entry
+	27, // 25: coffer.v1.TimelineEvent.last_time:type_name -> google.protobuf.Timestamp
+	9,  // 26: coffer.v1.ErrorDetail.spent:type_name -> coffer.v1.Outcome
+	23, // 27: coffer.v1.ErrorDetail.limits:type_name -> coffer.v1.LimitUsage
+	22, // 28: coffer.v1.ErrorDetail.benefits:type_name -> coffer.v1.BenefitError
+	21, // 29: coffer.v1.BenefitError.detail:type_name -> coffer.v1.ErrorDetail
+	26, // 30: coffer.v1.LimitUsage.attributes:type_name -> coffer.v1.LimitUsage.AttributesEntry
+	27, // 31: coffer.v1.LimitUsage.renew_time:type_name -> google.protobuf.Timestamp
 	32, // [32:32] is the sub-list for method output_type
 	32, // [32:32] is the sub-list for method input_type
 	32, // [32:32] is the sub-list for extension type_name
@@ -2921,7 +3002,7 @@ func file_coffer_v1_types_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_types_proto_rawDesc), len(file_coffer_v1_types_proto_rawDesc)),
-			NumEnums:      7,
+			NumEnums:      8,
 			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,

@@ -1084,6 +1084,7 @@ class CreditService(AsyncService):
         notice: Duration | None = None,
         price_minor: int | None = None,
         price_currency: str | None = None,
+        order_id: str | None = None,
     ) -> messages.SellGiftCardResponse:
         """SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid. To spend the
         card, send its code to HoldCart.
@@ -1111,6 +1112,11 @@ class CreditService(AsyncService):
         notice: See GrantRequest.notice.
 
         price_minor: What the card sells for, if not its amount; see GrantRequest.price_minor.
+
+        order_id: The order that has bought the card. If its payment is reversed, the card is frozen until it is
+        paid for again.
+
+        The order must be SHIP with nothing to collect, and its gift_card lines must cover the prices of its cards.
         """
         return await self._unary("CreditService/SellGiftCard", messages.SellGiftCardResponse, {
             "wallet": wallet,
@@ -1125,6 +1131,7 @@ class CreditService(AsyncService):
             "notice": notice,
             "price_minor": price_minor,
             "price_currency": price_currency,
+            "order_id": order_id,
         })
 
     async def extend_gift_card(
@@ -1825,6 +1832,7 @@ class ReservationService(AsyncService):
         automatic: bool | None = None,
         tags: List[str] | None = None,
         correlation_id: str | None = None,
+        each_line: bool | None = None,
     ) -> messages.HoldCartResponse:
         """PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a
         cart or a product's price. The response has no revision, hold and expire_time.
@@ -1878,6 +1886,12 @@ class ReservationService(AsyncService):
 
         correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
         renews a hold.
+
+        each_line: Makes PriceCart price each line as a cart of its own, as for a list of products. HoldCart rejects
+        it.
+
+        Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
+        order_id, codes, use_wallet or discounts.
         """
         return await self._unary("ReservationService/PriceCart", messages.HoldCartResponse, {
             "order_id": order_id,
@@ -1894,6 +1908,7 @@ class ReservationService(AsyncService):
             "automatic": automatic,
             "tags": tags,
             "correlation_id": correlation_id,
+            "each_line": each_line,
         })
 
     async def hold_cart(
@@ -1913,6 +1928,7 @@ class ReservationService(AsyncService):
         automatic: bool | None = None,
         tags: List[str] | None = None,
         correlation_id: str | None = None,
+        each_line: bool | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
         when the shopper goes to pay, with all lines and codes, and show the amount if it differs from that of
@@ -1969,6 +1985,12 @@ class ReservationService(AsyncService):
 
         correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
         renews a hold.
+
+        each_line: Makes PriceCart price each line as a cart of its own, as for a list of products. HoldCart rejects
+        it.
+
+        Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
+        order_id, codes, use_wallet or discounts.
         """
         return await self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
             "order_id": order_id,
@@ -1985,6 +2007,7 @@ class ReservationService(AsyncService):
             "automatic": automatic,
             "tags": tags,
             "correlation_id": correlation_id,
+            "each_line": each_line,
         })
 
     async def hold_order(
@@ -2249,6 +2272,7 @@ class ReservationService(AsyncService):
         gift_card_wallets: List[str] | None = None,
         gift_card_not_issued: bool | None = None,
         gift_card_override: bool | None = None,
+        provisional: bool | None = None,
         expected_owed_minor: int | None = None,
     ) -> messages.RefundOrderResponse:
         """RefundOrder reports that goods have come back, or that you have refunded money. First report the return,
@@ -2348,6 +2372,12 @@ class ReservationService(AsyncService):
 
         It requires a reason, and the role of a person: support, proposer or operator.
 
+        provisional: Marks a return or goodwill that a person enters, and that the shop may report later under its
+        own id.
+
+        The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of
+        this one. Either id then undoes it. A case asks a person to check that no second unit has come back.
+
         expected_owed_minor: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this
         amount, so that two people cannot both enter the same payout. A repeat is not checked.
         """
@@ -2369,6 +2399,7 @@ class ReservationService(AsyncService):
             "gift_card_wallets": gift_card_wallets,
             "gift_card_not_issued": gift_card_not_issued,
             "gift_card_override": gift_card_override,
+            "provisional": provisional,
             "expected_owed_minor": expected_owed_minor,
         })
 

@@ -263,10 +263,20 @@ class DiscountTier(TypedDict, total=False):
     minimum_minor: int
     percent: float
     amount_minor: int
+    #: The least number of selected units. From one tier to the next, neither minimum falls, and one rises.
+    minimum_units: int
 
 
-#: Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle, a gift or free
-#: shipping, and free shipping can accompany each of the others.
+class QuoteFunder(TypedDict, total=False):
+    """QuoteFunder is a party that bears a part of a benefit's cost.
+    """
+    funder_id: str
+    #: The funder's relative share, 1 to 1000000000.
+    weight: int
+
+
+#: Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a fixed price, a bundle,
+#: a gift or free shipping, and free shipping can accompany each of the others.
 #:
 #: A tag has up to 64 bytes, and its case and Unicode form are ignored.
 Discount = TypedDict("Discount", {
@@ -275,7 +285,7 @@ Discount = TypedDict("Discount", {
     "percent": "float",
     #: The amount off the selected goods.
     "amount_minor": "int",
-    #: Pays for the shipping lines.
+    #: Pays for the shipping lines. If some of them have a tag of only, it pays just for those.
     "free_shipping": "bool",
     #: The least that the selected goods must cost, after the shop's own discounts and before all others.
     "minimum_minor": "int",
@@ -303,11 +313,30 @@ Discount = TypedDict("Discount", {
     #: Makes a bundle a gift: it lowers the cheapest get units that have one of these tags, for every buy units of
     #: the other selected goods, or once if buy is 0. The shopper must put the gift into the cart.
     #:
-    #: The discount is divided over the gift and the goods that qualify for it, so a return of those goods refunds
-    #: less.
+    #: The discount stays on the gift's line. A free gift counts towards no minimum, has no tax, and its return owes
+    #: nothing.
     "gift_tags": "List[str]",
     #: If true, amount_minor is taken off each selected unit, up to the unit's price.
     "per_unit": "bool",
+    #: The least number of selected units. Units that cost nothing do not count. With minimum_minor, both must be
+    #: reached.
+    "minimum_units": "int",
+    #: The most units that the discount lowers in one cart. It picks the cheapest ones. 0 means all.
+    "max_units": "int",
+    #: A fixed price. With buy, each full group of that many selected units costs at most this much, as in "3 for
+    #: 25". Without buy, each selected unit does.
+    #:
+    #: It cannot be combined with percent, amount_minor, get or tiers.
+    "price_minor": "int",
+    #: If true, the minimums count what all other discounts have left of the goods, and this discount applies after
+    #: them. Bundles and gifts cannot have it.
+    "after_discounts": "bool",
+    #: If true, the lines that this discount lowers get no discount of another campaign. It cannot be combined with
+    #: combines.
+    "exclusive": "bool",
+    #: The parties that share the cost of the discount, in proportion to their weights. If empty, the campaign is
+    #: the only funder. A paid order keeps the funders that it had.
+    "funders": "List[QuoteFunder]",
 }, total=False)
 
 
@@ -1592,6 +1621,28 @@ class LimitAlert(TypedDict):
     renew_time: NotRequired[str]
 
 
+#: OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are
+#: spent and the payments that stand.
+OrderVerdict = Literal[
+    # The id has reservations, which have no verdict.
+    "ORDER_VERDICT_UNSPECIFIED",
+    # Nothing is paid, or all has gone back with a payment.
+    "ORDER_VERDICT_UNPAID",
+    # Ship verdict_revision: the customer has given exactly its total, or a person has accepted the difference.
+    "ORDER_VERDICT_SHIP",
+    # The customer has given too little. Unless a payment is still to be captured, collect the difference, refund
+    # the order, or accept the difference in its case.
+    "ORDER_VERDICT_UNDERPAID",
+    # The customer has given too much. Pay the difference back, and report that with ReversePayment.
+    "ORDER_VERDICT_OVERPAID",
+    # The whole order is refunded. Only shipping and fees are left, and money may still be owed.
+    "ORDER_VERDICT_REFUNDED",
+    # Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being
+    # changed, is archived, or shares its id with a reservation.
+    "ORDER_VERDICT_REVIEW",
+]
+
+
 class Milestone(TypedDict):
     """Milestone describes a paid, released or refunded order, a decided payment, or the alert of a limit.
     """
@@ -1609,6 +1660,8 @@ class Milestone(TypedDict):
     limit_alert: NotRequired[LimitAlert]
     #: The total of the revision that was paid, if it states one. amount_minor is then that of its payment.
     total_minor: NotRequired[int]
+    #: For coffer.order.paid.v1, the order's verdict at that moment. Ship only if it is SHIP.
+    verdict: OrderVerdict
 
 
 class Event(TypedDict):
@@ -1897,6 +1950,8 @@ class CartDiscount(TypedDict, total=False):
     amount_minor: int
     #: The lines that it lowers. Defaults to all goods.
     line_ids: List[str]
+    #: If true, no campaign lowers these lines further, as for an outlet price.
+    exclusive: bool
 
 
 BenefitKind = Literal[
@@ -1972,6 +2027,8 @@ class CartLinePrice(TypedDict):
     line_id: str
     discount_minor: int
     tax_minor: int
+    #: With each_line, the labels of the line's discounts.
+    labels: List[str]
 
 
 #: Rounding determines how a line's share of a refund is rounded to minor units.
@@ -1991,12 +2048,6 @@ class QuoteLine(TypedDict, total=False):
     quantity: int
     #: The total benefit for all units of the line.
     amount_minor: int
-
-
-class QuoteFunder(TypedDict, total=False):
-    funder_id: str
-    #: The funder's relative share, 1 to 1000000000.
-    weight: int
 
 
 class Quote(TypedDict, total=False):
@@ -2077,6 +2128,11 @@ class PricedLine(TypedDict, total=False):
     gift_card: bool
     #: The part of the price that is tax, for receipts. HoldCart sets it.
     tax_minor: int
+    #: In the edit of a paid order, the paid lines whose units this line takes the place of. It inherits their
+    #: discounts.
+    #:
+    #: Each paid line that loses units must be named by exactly one line.
+    replaces: List[str]
 
 
 class HoldOrderRequest(TypedDict, total=False):
@@ -2148,6 +2204,10 @@ class NearMiss(TypedDict):
     tier: NotRequired[DiscountTier]
     #: An English sentence for the shopper, such as "Add 8.00 USD for free shipping."
     message: str
+    #: How many selected units the cart lacks.
+    missing_units: int
+    #: If the discount is a gift, the tags of the goods that it gives.
+    gift_tags: List[str]
 
 
 class HoldCartResponse(TypedDict):
@@ -2273,28 +2333,6 @@ class OrderRefund(TypedDict):
     returned: NotRequired[OrderReturn]
     #: True if this reversal has undone a mistaken collection.
     never_received: bool
-
-
-#: OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are
-#: spent and the payments that stand.
-OrderVerdict = Literal[
-    # The id has reservations, which have no verdict.
-    "ORDER_VERDICT_UNSPECIFIED",
-    # Nothing is paid, or all has gone back with a payment.
-    "ORDER_VERDICT_UNPAID",
-    # Ship verdict_revision: the customer has given exactly its total, or a person has accepted the difference.
-    "ORDER_VERDICT_SHIP",
-    # The customer has given too little. Unless a payment is still to be captured, collect the difference, refund
-    # the order, or accept the difference in its case.
-    "ORDER_VERDICT_UNDERPAID",
-    # The customer has given too much. Pay the difference back, and report that with ReversePayment.
-    "ORDER_VERDICT_OVERPAID",
-    # The whole order is refunded. Only shipping and fees are left, and money may still be owed.
-    "ORDER_VERDICT_REFUNDED",
-    # Coffer cannot tell: a payment has a note, another currency or an unknown amount, or the order is being
-    # changed, is archived, or shares its id with a reservation.
-    "ORDER_VERDICT_REVIEW",
-]
 
 
 class Order(TypedDict):
@@ -3068,6 +3106,11 @@ class RefundOrderRequest(TypedDict, total=False):
     #:
     #: It requires a reason, and the role of a person: support, proposer or operator.
     gift_card_override: bool
+    #: Marks a return or goodwill that a person enters, and that the shop may report later under its own id.
+    #:
+    #: The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of
+    #: this one. Either id then undoes it. A case asks a person to check that no second unit has come back.
+    provisional: bool
     #: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this amount, so that two
     #: people cannot both enter the same payout. A repeat is not checked.
     expected_owed_minor: int
@@ -3613,6 +3656,11 @@ class HoldCartRequest(TypedDict, total=False):
     tags: List[str]
     #: An id for tracing. It does not affect the result, and is stored only if the call changes or renews a hold.
     correlation_id: str
+    #: Makes PriceCart price each line as a cart of its own, as for a list of products. HoldCart rejects it.
+    #:
+    #: Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
+    #: order_id, codes, use_wallet or discounts.
+    each_line: bool
 
 
 class CartResult(TypedDict):

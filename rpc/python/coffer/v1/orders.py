@@ -39,6 +39,8 @@ class CartDiscount(TypedDict):
     amount_minor: int
     #: The lines that it lowers. Defaults to all goods.
     line_ids: NotRequired[List[str]]
+    #: If true, no campaign lowers these lines further, as for an outlet price.
+    exclusive: NotRequired[bool]
 
 
 class RefundLine(TypedDict):
@@ -66,6 +68,7 @@ class Orders(Service):
         automatic: bool | None = None,
         tags: List[str] | None = None,
         correlation_id: str | None = None,
+        each_line: bool | None = None,
     ) -> messages.HoldCartResponse:
         """PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a
         cart or a product's price. The response has no revision, hold and expire_time.
@@ -119,6 +122,12 @@ class Orders(Service):
 
         correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
         renews a hold.
+
+        each_line: Makes PriceCart price each line as a cart of its own, as for a list of products. HoldCart rejects
+        it.
+
+        Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
+        order_id, codes, use_wallet or discounts.
         """
         check_prices(lines)
         response = self._unary("ReservationService/PriceCart", messages.HoldCartResponse, {
@@ -136,6 +145,7 @@ class Orders(Service):
             "automatic": automatic,
             "tags": tags,
             "correlation_id": correlation_id,
+            "each_line": each_line,
         })
         return response
 
@@ -156,6 +166,7 @@ class Orders(Service):
         automatic: bool | None = None,
         tags: List[str] | None = None,
         correlation_id: str | None = None,
+        each_line: bool | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
         when the shopper goes to pay, with all lines and codes, and show the amount if it differs from that of
@@ -212,6 +223,12 @@ class Orders(Service):
 
         correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
         renews a hold.
+
+        each_line: Makes PriceCart price each line as a cart of its own, as for a list of products. HoldCart rejects
+        it.
+
+        Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
+        order_id, codes, use_wallet or discounts.
         """
         check_prices(lines)
         response = self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
@@ -229,6 +246,7 @@ class Orders(Service):
             "automatic": automatic,
             "tags": tags,
             "correlation_id": correlation_id,
+            "each_line": each_line,
         })
         return response
 
@@ -386,6 +404,7 @@ class Orders(Service):
         gift_card_wallets: List[str] | None = None,
         gift_card_not_issued: bool | None = None,
         gift_card_override: bool | None = None,
+        provisional: bool | None = None,
         expected_owed_minor: int | None = None,
     ) -> messages.Order:
         """RefundOrder reports that goods have come back, or that you have refunded money. First report the return,
@@ -485,6 +504,12 @@ class Orders(Service):
 
         It requires a reason, and the role of a person: support, proposer or operator.
 
+        provisional: Marks a return or goodwill that a person enters, and that the shop may report later under its
+        own id.
+
+        The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of
+        this one. Either id then undoes it. A case asks a person to check that no second unit has come back.
+
         expected_owed_minor: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this
         amount, so that two people cannot both enter the same payout. A repeat is not checked.
         """
@@ -506,6 +531,7 @@ class Orders(Service):
             "gift_card_wallets": gift_card_wallets,
             "gift_card_not_issued": gift_card_not_issued,
             "gift_card_override": gift_card_override,
+            "provisional": provisional,
             "expected_owed_minor": expected_owed_minor,
         })
         return response["order"]
@@ -635,6 +661,7 @@ class AsyncOrders(AsyncService):
         automatic: bool | None = None,
         tags: List[str] | None = None,
         correlation_id: str | None = None,
+        each_line: bool | None = None,
     ) -> messages.HoldCartResponse:
         """PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a
         cart or a product's price. The response has no revision, hold and expire_time.
@@ -688,6 +715,12 @@ class AsyncOrders(AsyncService):
 
         correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
         renews a hold.
+
+        each_line: Makes PriceCart price each line as a cart of its own, as for a list of products. HoldCart rejects
+        it.
+
+        Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
+        order_id, codes, use_wallet or discounts.
         """
         check_prices(lines)
         response = await self._unary("ReservationService/PriceCart", messages.HoldCartResponse, {
@@ -705,6 +738,7 @@ class AsyncOrders(AsyncService):
             "automatic": automatic,
             "tags": tags,
             "correlation_id": correlation_id,
+            "each_line": each_line,
         })
         return response
 
@@ -725,6 +759,7 @@ class AsyncOrders(AsyncService):
         automatic: bool | None = None,
         tags: List[str] | None = None,
         correlation_id: str | None = None,
+        each_line: bool | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
         when the shopper goes to pay, with all lines and codes, and show the amount if it differs from that of
@@ -781,6 +816,12 @@ class AsyncOrders(AsyncService):
 
         correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
         renews a hold.
+
+        each_line: Makes PriceCart price each line as a cart of its own, as for a list of products. HoldCart rejects
+        it.
+
+        Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
+        order_id, codes, use_wallet or discounts.
         """
         check_prices(lines)
         response = await self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
@@ -798,6 +839,7 @@ class AsyncOrders(AsyncService):
             "automatic": automatic,
             "tags": tags,
             "correlation_id": correlation_id,
+            "each_line": each_line,
         })
         return response
 
@@ -955,6 +997,7 @@ class AsyncOrders(AsyncService):
         gift_card_wallets: List[str] | None = None,
         gift_card_not_issued: bool | None = None,
         gift_card_override: bool | None = None,
+        provisional: bool | None = None,
         expected_owed_minor: int | None = None,
     ) -> messages.Order:
         """RefundOrder reports that goods have come back, or that you have refunded money. First report the return,
@@ -1054,6 +1097,12 @@ class AsyncOrders(AsyncService):
 
         It requires a reason, and the role of a person: support, proposer or operator.
 
+        provisional: Marks a return or goodwill that a person enters, and that the shop may report later under its
+        own id.
+
+        The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of
+        this one. Either id then undoes it. A case asks a person to check that no second unit has come back.
+
         expected_owed_minor: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this
         amount, so that two people cannot both enter the same payout. A repeat is not checked.
         """
@@ -1075,6 +1124,7 @@ class AsyncOrders(AsyncService):
             "gift_card_wallets": gift_card_wallets,
             "gift_card_not_issued": gift_card_not_issued,
             "gift_card_override": gift_card_override,
+            "provisional": provisional,
             "expected_owed_minor": expected_owed_minor,
         })
         return response["order"]

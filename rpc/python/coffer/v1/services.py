@@ -1273,6 +1273,7 @@ class CreditService(Service):
         notice: Duration | None = None,
         price_minor: int | None = None,
         price_currency: str | None = None,
+        order_id: str | None = None,
     ) -> messages.SellGiftCardResponse:
         """SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid. To spend the
         card, send its code to HoldCart.
@@ -1300,6 +1301,11 @@ class CreditService(Service):
         notice: See GrantRequest.notice.
 
         price_minor: What the card sells for, if not its amount; see GrantRequest.price_minor.
+
+        order_id: The order that has bought the card. If its payment is reversed, the card is frozen until it is
+        paid for again.
+
+        The order must be SHIP with nothing to collect, and its gift_card lines must cover the prices of its cards.
         """
         return self._unary("CreditService/SellGiftCard", messages.SellGiftCardResponse, {
             "wallet": wallet,
@@ -1314,6 +1320,7 @@ class CreditService(Service):
             "notice": notice,
             "price_minor": price_minor,
             "price_currency": price_currency,
+            "order_id": order_id,
         })
 
     def extend_gift_card(
@@ -2014,6 +2021,7 @@ class ReservationService(Service):
         automatic: bool | None = None,
         tags: List[str] | None = None,
         correlation_id: str | None = None,
+        each_line: bool | None = None,
     ) -> messages.HoldCartResponse:
         """PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a
         cart or a product's price. The response has no revision, hold and expire_time.
@@ -2067,6 +2075,12 @@ class ReservationService(Service):
 
         correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
         renews a hold.
+
+        each_line: Makes PriceCart price each line as a cart of its own, as for a list of products. HoldCart rejects
+        it.
+
+        Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
+        order_id, codes, use_wallet or discounts.
         """
         return self._unary("ReservationService/PriceCart", messages.HoldCartResponse, {
             "order_id": order_id,
@@ -2083,6 +2097,7 @@ class ReservationService(Service):
             "automatic": automatic,
             "tags": tags,
             "correlation_id": correlation_id,
+            "each_line": each_line,
         })
 
     def hold_cart(
@@ -2102,6 +2117,7 @@ class ReservationService(Service):
         automatic: bool | None = None,
         tags: List[str] | None = None,
         correlation_id: str | None = None,
+        each_line: bool | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
         when the shopper goes to pay, with all lines and codes, and show the amount if it differs from that of
@@ -2158,6 +2174,12 @@ class ReservationService(Service):
 
         correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
         renews a hold.
+
+        each_line: Makes PriceCart price each line as a cart of its own, as for a list of products. HoldCart rejects
+        it.
+
+        Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
+        order_id, codes, use_wallet or discounts.
         """
         return self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
             "order_id": order_id,
@@ -2174,6 +2196,7 @@ class ReservationService(Service):
             "automatic": automatic,
             "tags": tags,
             "correlation_id": correlation_id,
+            "each_line": each_line,
         })
 
     def hold_order(
@@ -2438,6 +2461,7 @@ class ReservationService(Service):
         gift_card_wallets: List[str] | None = None,
         gift_card_not_issued: bool | None = None,
         gift_card_override: bool | None = None,
+        provisional: bool | None = None,
         expected_owed_minor: int | None = None,
     ) -> messages.RefundOrderResponse:
         """RefundOrder reports that goods have come back, or that you have refunded money. First report the return,
@@ -2537,6 +2561,12 @@ class ReservationService(Service):
 
         It requires a reason, and the role of a person: support, proposer or operator.
 
+        provisional: Marks a return or goodwill that a person enters, and that the shop may report later under its
+        own id.
+
+        The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of
+        this one. Either id then undoes it. A case asks a person to check that no second unit has come back.
+
         expected_owed_minor: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this
         amount, so that two people cannot both enter the same payout. A repeat is not checked.
         """
@@ -2558,6 +2588,7 @@ class ReservationService(Service):
             "gift_card_wallets": gift_card_wallets,
             "gift_card_not_issued": gift_card_not_issued,
             "gift_card_override": gift_card_override,
+            "provisional": provisional,
             "expected_owed_minor": expected_owed_minor,
         })
 

@@ -10,11 +10,11 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/discount.proto.
  */
 export const file_coffer_v1_discount: GenFile = /*@__PURE__*/
-  fileDesc("Chhjb2ZmZXIvdjEvZGlzY291bnQucHJvdG8SCWNvZmZlci52MSKuAgoIRGlzY291bnQSDwoHcGVyY2VudBgBIAEoARIUCgxhbW91bnRfbWlub3IYAiABKAMSFQoNZnJlZV9zaGlwcGluZxgDIAEoCBIVCg1taW5pbXVtX21pbm9yGAQgASgDEhEKCWNhcF9taW5vchgFIAEoAxILCgNidXkYBiABKA0SCwoDZ2V0GAcgASgNEgwKBG9ubHkYCCADKAkSDgoGZXhjZXB0GAkgAygJEhAKCHJlcXVpcmVzGAogAygJEhAKCGNvbWJpbmVzGAsgASgIEhEKCWF1dG9tYXRpYxgMIAEoCBImCgV0aWVycxgNIAMoCzIXLmNvZmZlci52MS5EaXNjb3VudFRpZXISEQoJZ2lmdF90YWdzGA4gAygJEhAKCHBlcl91bml0GA8gASgIIkwKDERpc2NvdW50VGllchIVCg1taW5pbXVtX21pbm9yGAEgASgDEg8KB3BlcmNlbnQYAiABKAESFAoMYW1vdW50X21pbm9yGAMgASgDQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z");
+  fileDesc("Chhjb2ZmZXIvdjEvZGlzY291bnQucHJvdG8SCWNvZmZlci52MSLCAwoIRGlzY291bnQSDwoHcGVyY2VudBgBIAEoARIUCgxhbW91bnRfbWlub3IYAiABKAMSFQoNZnJlZV9zaGlwcGluZxgDIAEoCBIVCg1taW5pbXVtX21pbm9yGAQgASgDEhEKCWNhcF9taW5vchgFIAEoAxILCgNidXkYBiABKA0SCwoDZ2V0GAcgASgNEgwKBG9ubHkYCCADKAkSDgoGZXhjZXB0GAkgAygJEhAKCHJlcXVpcmVzGAogAygJEhAKCGNvbWJpbmVzGAsgASgIEhEKCWF1dG9tYXRpYxgMIAEoCBImCgV0aWVycxgNIAMoCzIXLmNvZmZlci52MS5EaXNjb3VudFRpZXISEQoJZ2lmdF90YWdzGA4gAygJEhAKCHBlcl91bml0GA8gASgIEhUKDW1pbmltdW1fdW5pdHMYECABKAMSEQoJbWF4X3VuaXRzGBEgASgDEhMKC3ByaWNlX21pbm9yGBIgASgDEhcKD2FmdGVyX2Rpc2NvdW50cxgTIAEoCBIRCglleGNsdXNpdmUYFCABKAgSJwoHZnVuZGVycxgVIAMoCzIWLmNvZmZlci52MS5RdW90ZUZ1bmRlciJjCgxEaXNjb3VudFRpZXISFQoNbWluaW11bV9taW5vchgBIAEoAxIPCgdwZXJjZW50GAIgASgBEhQKDGFtb3VudF9taW5vchgDIAEoAxIVCg1taW5pbXVtX3VuaXRzGAQgASgDIjAKC1F1b3RlRnVuZGVyEhEKCWZ1bmRlcl9pZBgBIAEoCRIOCgZ3ZWlnaHQYAiABKANCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM");
 
 /**
- * Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle, a gift or free
- * shipping, and free shipping can accompany each of the others.
+ * Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a fixed price, a bundle, a gift or
+ * free shipping, and free shipping can accompany each of the others.
  *
  * A tag has up to 64 bytes, and its case and Unicode form are ignored.
  *
@@ -37,7 +37,7 @@ export type Discount = Message<"coffer.v1.Discount"> & {
   amountMinor: bigint;
 
   /**
-   * Pays for the shipping lines.
+   * Pays for the shipping lines. If some of them have a tag of only, it pays just for those.
    *
    * @generated from field: bool free_shipping = 3;
    */
@@ -118,7 +118,7 @@ export type Discount = Message<"coffer.v1.Discount"> & {
    * Makes a bundle a gift: it lowers the cheapest get units that have one of these tags, for every buy units of the other
    * selected goods, or once if buy is 0. The shopper must put the gift into the cart.
    *
-   * The discount is divided over the gift and the goods that qualify for it, so a return of those goods refunds less.
+   * The discount stays on the gift's line. A free gift counts towards no minimum, has no tax, and its return owes nothing.
    *
    * @generated from field: repeated string gift_tags = 14;
    */
@@ -130,6 +130,53 @@ export type Discount = Message<"coffer.v1.Discount"> & {
    * @generated from field: bool per_unit = 15;
    */
   perUnit: boolean;
+
+  /**
+   * The least number of selected units. Units that cost nothing do not count. With minimum_minor, both must be reached.
+   *
+   * @generated from field: int64 minimum_units = 16;
+   */
+  minimumUnits: bigint;
+
+  /**
+   * The most units that the discount lowers in one cart. It picks the cheapest ones. 0 means all.
+   *
+   * @generated from field: int64 max_units = 17;
+   */
+  maxUnits: bigint;
+
+  /**
+   * A fixed price. With buy, each full group of that many selected units costs at most this much, as in "3 for 25".
+   * Without buy, each selected unit does.
+   *
+   * It cannot be combined with percent, amount_minor, get or tiers.
+   *
+   * @generated from field: int64 price_minor = 18;
+   */
+  priceMinor: bigint;
+
+  /**
+   * If true, the minimums count what all other discounts have left of the goods, and this discount applies after them.
+   * Bundles and gifts cannot have it.
+   *
+   * @generated from field: bool after_discounts = 19;
+   */
+  afterDiscounts: boolean;
+
+  /**
+   * If true, the lines that this discount lowers get no discount of another campaign. It cannot be combined with combines.
+   *
+   * @generated from field: bool exclusive = 20;
+   */
+  exclusive: boolean;
+
+  /**
+   * The parties that share the cost of the discount, in proportion to their weights. If empty, the campaign is the only
+   * funder. A paid order keeps the funders that it had.
+   *
+   * @generated from field: repeated coffer.v1.QuoteFunder funders = 21;
+   */
+  funders: QuoteFunder[];
 };
 
 /**
@@ -161,6 +208,13 @@ export type DiscountTier = Message<"coffer.v1.DiscountTier"> & {
    * @generated from field: int64 amount_minor = 3;
    */
   amountMinor: bigint;
+
+  /**
+   * The least number of selected units. From one tier to the next, neither minimum falls, and one rises.
+   *
+   * @generated from field: int64 minimum_units = 4;
+   */
+  minimumUnits: bigint;
 };
 
 /**
@@ -169,4 +223,30 @@ export type DiscountTier = Message<"coffer.v1.DiscountTier"> & {
  */
 export const DiscountTierSchema: GenMessage<DiscountTier> = /*@__PURE__*/
   messageDesc(file_coffer_v1_discount, 1);
+
+/**
+ * QuoteFunder is a party that bears a part of a benefit's cost.
+ *
+ * @generated from message coffer.v1.QuoteFunder
+ */
+export type QuoteFunder = Message<"coffer.v1.QuoteFunder"> & {
+  /**
+   * @generated from field: string funder_id = 1;
+   */
+  funderId: string;
+
+  /**
+   * The funder's relative share, 1 to 1000000000.
+   *
+   * @generated from field: int64 weight = 2;
+   */
+  weight: bigint;
+};
+
+/**
+ * Describes the message coffer.v1.QuoteFunder.
+ * Use `create(QuoteFunderSchema)` to create a new message.
+ */
+export const QuoteFunderSchema: GenMessage<QuoteFunder> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_discount, 2);
 
