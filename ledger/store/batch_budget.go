@@ -138,6 +138,9 @@ func (b *batch) finalizeBudgetDecision(c *ledger.Command, v *ledger.BudgetView, 
 			return nil, err
 		}
 
+		if err := b.checkDiscountFormat(c); err != nil {
+			return nil, err
+		}
 		if err := b.checkAutomaticRoom(v.Budget, d.Budget); err != nil {
 			return nil, err
 		}

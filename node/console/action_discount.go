@@ -90,7 +90,7 @@ func (v *visit) discountRequest(b *cofferv1.Budget) (*cofferv1.UpdateBudgetReque
 
 	// A discount is saved as a whole, so an old form would undo a newer change. The server does not compare version 0.
 	if m.GetVersion() != b.GetVersion() && !keepsDiscount(m, b) {
-		now := cmp.Or(offerText(b.GetDiscount(), b.GetCurrency()), "none")
+		now := cmp.Or(discount.Describe(b.GetDiscount(), b.GetCurrency()), "none")
 		return nil, formError("Somebody has changed the campaign since you opened this form. Its discount is now: " + now + ". Cancel, and open the form again.")
 	}
 
@@ -153,7 +153,7 @@ func (v *visit) previewDiscount(form *confirmation, b *cofferv1.Budget) ([]field
 
 // previewOffer states the new discount and the old one.
 func (v *visit) previewOffer(form *confirmation, m *cofferv1.UpdateBudgetRequest, b *cofferv1.Budget) error {
-	current := cmp.Or(offerText(b.GetDiscount(), b.GetCurrency()), "none")
+	current := cmp.Or(discount.Describe(b.GetDiscount(), b.GetCurrency()), "none")
 	if keepsDiscount(m, b) { // the form only clears payloads, so the discount needs no second approval
 		form.Text = "The campaign's discount stays as it is: " + current + "."
 		return nil
@@ -165,7 +165,7 @@ func (v *visit) previewOffer(form *confirmation, m *cofferv1.UpdateBudgetRequest
 
 	offer := "the campaign will have no discount of its own"
 	if !discount.IsEmpty(m.GetDiscount()) {
-		offer = offerText(m.GetDiscount(), b.GetCurrency())
+		offer = discount.Describe(m.GetDiscount(), b.GetCurrency())
 	}
 	form.Text = capitalize(offer) + ". " + form.Text
 	form.Changes, form.Summary = nil, []labeledText{{"Until now", current}} // the columns of a table are too narrow for sentences

@@ -259,7 +259,7 @@ func (v *visit) checkCampaign(c *launch.Launch) error {
 // launchSentence states a new campaign's offer.
 func launchSentence(c *launch.Launch) string {
 	d := c.Budget.GetDiscount()
-	offer := capitalize(cmp.Or(discount.Describe(d, c.Budget.GetCurrency()), "a discount that your shop prices"))
+	offer := capitalize(cmp.Or(discount.DescribeTerms(d, c.Budget.GetCurrency()), "a discount that your shop prices"))
 
 	switch {
 	case d.GetAutomatic():

@@ -28,7 +28,7 @@ var templateFuncs = template.FuncMap{
 	"subject":       caseSubject,
 	"uses":          codeUses,
 	"offer":         discount.Describe,
-	"traits":        offerTraits,
+	"offerTerms":    discount.DescribeTerms,
 	"allows":        limitText,
 	"count":         count,
 	"number":        func(n int64) string { return money.Major(n, "") },

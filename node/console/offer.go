@@ -11,27 +11,6 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
-// offerText describes a campaign's discount, and says if it is automatic or combines. It returns "" for nil.
-func offerText(d *cofferv1.Discount, currency string) string {
-	text := discount.Describe(d, currency)
-	if traits := offerTraits(d); traits != "" {
-		text += " (" + traits + ")"
-	}
-	return text
-}
-
-// offerTraits returns what discount.Describe leaves out.
-func offerTraits(d *cofferv1.Discount) string {
-	var traits []string
-	if d.GetAutomatic() {
-		traits = append(traits, "automatic")
-	}
-	if d.GetCombines() {
-		traits = append(traits, "combines with other discounts")
-	}
-	return strings.Join(traits, ", ")
-}
-
 // checkoutNotes says what the checkout must send for a discount to work. d may be nil.
 func checkoutNotes(d *cofferv1.Discount) (notes []string) {
 	if tags := d.GetGiftTags(); len(tags) > 0 {
@@ -65,7 +44,7 @@ const (
 
 // storedOfferText describes the value of the field storedDiscount.
 func storedOfferText(value, currency string) string {
-	return cmp.Or(offerText(discount.Parse(value), currency), value, "none")
+	return cmp.Or(discount.Describe(discount.Parse(value), currency), value, "none")
 }
 
 // changesDiscount reports whether an approval request sets or removes a campaign's discount.
@@ -91,8 +70,8 @@ func (v *visit) requestedOffer(r *cofferv1.Approval) (string, error) {
 	d.Automatic = values[storedAutomatic] == "true"
 
 	if currency := values["currency"]; currency != "" { // the request creates the campaign
-		return offerText(d, currency), nil
+		return discount.Describe(d, currency), nil
 	}
 	b, err := v.getCampaign(r.GetBudget())
-	return offerText(d, b.GetCurrency()), err
+	return discount.Describe(d, b.GetCurrency()), err
 }

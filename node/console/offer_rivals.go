@@ -27,7 +27,7 @@ func (v *visit) rivalSummary(b *cofferv1.Budget) ([]labeledText, error) {
 
 	var forGoods, forShipping []string
 	for _, other := range others {
-		name := other.GetBudget() + " (" + offerText(other.GetDiscount(), other.GetCurrency()) + ")"
+		name := other.GetBudget() + " (" + discount.Describe(other.GetDiscount(), other.GetCurrency()) + ")"
 		if discount.CompeteForGoods(d, other.GetDiscount()) {
 			forGoods = append(forGoods, name)
 		}

@@ -257,7 +257,7 @@ func TestChangeEachKind(t *testing.T) {
 		return b.fill(form, append(values, "reason", "asked for")...)
 	}
 
-	b.perform(springPage, "change-discount", "percent", "15").has(t, "<b>15% off goods not tagged sale</b>", "Combines with other discounts",
+	b.perform(springPage, "change-discount", "percent", "15").has(t, "<b>15% off goods not tagged sale (combines with other discounts)</b>", "With a code",
 		"Discount: 10% off goods not tagged sale (combines with other discounts) → 15% off goods not tagged sale (combines")
 	o.wantDue(9300, "SAVE")
 	b.previewOf(b.open(changeSpring), "reason", "r").has(t, "Change at least one value.")
@@ -269,7 +269,7 @@ func TestChangeEachKind(t *testing.T) {
 
 	change("amount", "off", "3", "automatic", "yes").has(t, "Automatic: no → yes")
 	o.wantDue(10200)
-	b.open("budgets").has(t, "3.00 BRL off · automatic")
+	b.open("budgets").has(t, "3.00 BRL off (automatic)")
 
 	b.previewOf(b.open(changeSpring+"&offer=shop"), "reason", "r").has(t, "HoldCart will refuse the codes")
 	change("shop").has(t, "Priced by the shop", "Set the discount…")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
 // labeledText is a label and its formatted value.
@@ -38,7 +39,7 @@ func (v *visit) budgetValues(b *cofferv1.Budget) []labeledText {
 		{"State", budgetState(b)},
 		{"Buckets", strconv.FormatUint(uint64(b.GetBuckets()), 10)},
 		{"Limits", cmp.Or(strings.Join(b.GetLimits(), ", "), "none")},
-		{"Discount", cmp.Or(offerText(b.GetDiscount(), b.GetCurrency()), "none")},
+		{"Discount", cmp.Or(discount.Describe(b.GetDiscount(), b.GetCurrency()), "none")},
 	}, budgetSettings(b, v.zone)...)
 }
 

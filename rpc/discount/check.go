@@ -46,7 +46,7 @@ func commonTag(tags, others []string) string {
 // checkTerms rejects terms that cannot be priced.
 func checkTerms(d *cofferv1.Discount) *ledger.Rejection {
 	return cmp.Or(
-		checkBundle(d), checkBenefit(d), checkTiers(d),
+		checkPrice(d), checkBundle(d), checkBenefit(d), checkUnits(d), checkCombining(d), checkTiers(d), checkFunders(d),
 		checkTags("discount.only", d.GetOnly()), checkTags("discount.except", d.GetExcept()),
 		checkTags("discount.requires", d.GetRequires()), checkTags("discount.gift_tags", d.GetGiftTags()),
 	)
@@ -57,10 +57,10 @@ func checkBenefit(d *cofferv1.Discount) *ledger.Rejection {
 
 	switch {
 	case !LowersGoods(d) && !d.GetFreeShipping():
-		return ledger.Invalid("discount", "without a benefit", "a percentage, an amount, a bundle or free shipping", "takes nothing off")
+		return ledger.Invalid("discount", "without a benefit", "a percentage, an amount, a price, a bundle or free shipping", "takes nothing off")
 	case !isValidPercent(d.GetPercent()):
 		return ledger.Invalid("discount.percent", fmt.Sprint(d.GetPercent()), "0 to 100, with up to four decimals", "is out of range")
-	case min(d.GetAmountMinor(), d.GetMinimumMinor(), d.GetCapMinor()) < 0:
+	case min(d.GetAmountMinor(), d.GetMinimumMinor(), d.GetCapMinor(), d.GetPriceMinor()) < 0:
 		return ledger.Invalid("discount", "negative", "amounts of 0 or more", "has a negative amount")
 	case hasAmount && (d.GetPercent() != 0 || IsBundle(d)):
 		return ledger.Invalid("discount.amount_minor", fmt.Sprint(d.GetAmountMinor()), "0", "cannot be combined with a percentage or a bundle")
@@ -81,8 +81,62 @@ func checkBundle(d *cofferv1.Discount) *ledger.Rejection {
 	switch {
 	case IsGift(d) && d.GetGet() == 0:
 		return ledger.Invalid("discount.get", "0", "1 or more with gift_tags", "gives no gift")
-	case IsBundle(d) && !IsGift(d) && min(d.GetBuy(), d.GetGet()) == 0:
+	case IsBundle(d) && !IsGift(d) && !HasPrice(d) && min(d.GetBuy(), d.GetGet()) == 0:
 		return ledger.Invalid("discount", fmt.Sprintf("buy %d, get %d", d.GetBuy(), d.GetGet()), "1 or more of each", "is not a bundle")
+	}
+	return nil
+}
+
+func checkPrice(d *cofferv1.Discount) *ledger.Rejection {
+	hasOtherBenefit := d.GetPercent() != 0 || d.GetAmountMinor() != 0 || d.GetGet() != 0 || IsGift(d) || len(d.GetTiers()) > 0
+	if HasPrice(d) && hasOtherBenefit {
+		return ledger.Invalid("discount.price_minor", fmt.Sprint(d.GetPriceMinor()), "0", "cannot be combined with a percentage, an amount, free units or tiers")
+	}
+	return nil
+}
+
+func checkUnits(d *cofferv1.Discount) *ledger.Rejection {
+	most, bundle := d.GetMaxUnits(), int64(d.GetBuy())+int64(d.GetGet())
+
+	switch {
+	case min(d.GetMinimumUnits(), most) < 0:
+		return ledger.Invalid("discount", "negative", "0 or more units", "has a negative number of units")
+	case most > 0 && !LowersGoods(d):
+		return ledger.Invalid("discount.max_units", fmt.Sprint(most), "0", "requires a discount on goods")
+	case most > 0 && most < bundle && !IsGift(d): // three for two on at most two units would never apply
+		return ledger.Invalid("discount.max_units", fmt.Sprint(most), fmt.Sprint("0, or at least ", bundle), "is less than the units of one bundle")
+	}
+	return nil
+}
+
+func checkCombining(d *cofferv1.Discount) *ledger.Rejection {
+	switch {
+	case d.GetExclusive() && d.GetCombines():
+		return ledger.Invalid("discount.exclusive", "true", "false", "cannot be set for a discount that combines")
+	case d.GetAfterDiscounts() && IsBundle(d):
+		return ledger.Invalid("discount.after_discounts", "true", "false", "cannot be set for a bundle, a fixed price or a gift, which apply first")
+	}
+	return nil
+}
+
+// checkFunders rejects funders that the quote of a hold could not have.
+func checkFunders(d *cofferv1.Discount) *ledger.Rejection {
+	if n := len(d.GetFunders()); n > ledger.MaxFunders {
+		return ledger.Invalid("discount.funders", fmt.Sprint(n), fmt.Sprint(ledger.MaxFunders), "exceeds the maximum count")
+	}
+
+	seen := map[string]bool{}
+	for _, f := range d.GetFunders() {
+		if r := ledger.CheckID("discount.funders.funder_id", f.GetFunderId()); r != nil {
+			return r
+		}
+		if seen[f.GetFunderId()] {
+			return ledger.Invalid("discount.funders.funder_id", ledger.Excerpt(f.GetFunderId()), "each id once", "is repeated")
+		}
+		if f.GetWeight() < 1 || f.GetWeight() > ledger.MaxWeight {
+			return ledger.Invalid("discount.funders.weight", fmt.Sprint(f.GetWeight()), fmt.Sprint("1 to ", ledger.MaxWeight), "is out of range")
+		}
+		seen[f.GetFunderId()] = true
 	}
 	return nil
 }
@@ -109,6 +163,8 @@ func checkTiers(d *cofferv1.Discount) *ledger.Rejection {
 
 func tierProblem(below, tier *cofferv1.DiscountTier) string {
 	isPercentage := below.GetPercent() > 0
+	rises := tier.GetMinimumMinor() > below.GetMinimumMinor() || tier.GetMinimumUnits() > below.GetMinimumUnits()
+	falls := tier.GetMinimumMinor() < below.GetMinimumMinor() || tier.GetMinimumUnits() < below.GetMinimumUnits()
 
 	switch {
 	case isPercentage && tier.GetAmountMinor() != 0:
@@ -117,8 +173,10 @@ func tierProblem(below, tier *cofferv1.DiscountTier) string {
 		return "has a percentage, and the first step an amount"
 	case !isValidPercent(tier.GetPercent()):
 		return "has a percentage that is not from 0 to 100, with up to four decimals"
-	case tier.GetMinimumMinor() <= below.GetMinimumMinor():
+	case !rises:
 		return "has no higher minimum than the step before it"
+	case falls:
+		return "has a lower minimum than the step before it"
 	case tier.GetPercent() <= below.GetPercent() && tier.GetAmountMinor() <= below.GetAmountMinor():
 		return "gives no more than the step before it"
 	}

@@ -11,7 +11,8 @@ import (
 func CompeteForGoods(a, b *cofferv1.Discount) bool {
 	neitherCombines := !a.GetCombines() && !b.GetCombines()
 	bothAreBundles := IsBundle(a) && IsBundle(b)
-	exclude := neitherCombines || bothAreBundles
+	oneIsExclusive := a.GetExclusive() || b.GetExclusive()
+	exclude := neitherCombines || bothAreBundles || oneIsExclusive
 
 	return exclude && LowersGoods(a) && LowersGoods(b) && shareGoods(a, b)
 }

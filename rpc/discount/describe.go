@@ -9,40 +9,110 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Describe returns an offer in words, such as "10% off goods not tagged sale, from 80.00 USD". It does not say whether
-// the offer is automatic or combines, and returns "" for nil.
+// Describe returns an offer in words, such as "10% off goods not tagged sale, from 80.00 USD (automatic)". It returns ""
+// for nil.
 func Describe(d *cofferv1.Discount, currency string) string {
+	if d.GetAutomatic() {
+		return describe(d, currency, "automatic")
+	}
+	return describe(d, currency)
+}
+
+// DescribeTerms is like Describe, for a sentence that goes on to say whether the offer needs a code.
+func DescribeTerms(d *cofferv1.Discount, currency string) string { return describe(d, currency) }
+
+func describe(d *cofferv1.Discount, currency string, traits ...string) string {
 	if d == nil {
 		return ""
 	}
 
-	clauses := []string{describeBenefit(d, currency)}
-
-	var minimum []string
-	if d.GetMinimumMinor() > 0 {
-		minimum = []string{"from " + money.Text(d.GetMinimumMinor(), currency)}
+	if d.GetCombines() {
+		traits = append(traits, "combines with other discounts")
 	}
+	if d.GetExclusive() {
+		traits = append(traits, "never on top of another discount")
+	}
+	if len(d.GetFunders()) > 0 {
+		traits = append(traits, describeFunders(d.GetFunders()))
+	}
+
+	text := strings.Join(clausesOf(d, currency), ", ")
+	if len(traits) > 0 {
+		text += " (" + strings.Join(traits, ", ") + ")"
+	}
+	return text
+}
+
+func clausesOf(d *cofferv1.Discount, currency string) []string {
+	clauses := []string{describeBenefit(d, currency)}
+	minimum := describeMinimum(d, Tiers(d)[0], currency)
 
 	// The steps stand together, because the cap and the shipping belong to all of them.
-	if len(d.GetTiers()) > 0 {
-		clauses[0] = strings.Join(append(clauses, minimum...), " ")
-		minimum = nil
+	if len(d.GetTiers()) > 0 && minimum != "" {
+		clauses[0] += " " + minimum
+		minimum = ""
 	}
 	for _, tier := range d.GetTiers() {
-		clauses = append(clauses, "or "+DescribeTier(d, tier, currency)+" from "+money.Text(tier.GetMinimumMinor(), currency))
+		clauses = append(clauses, "or "+DescribeTier(d, tier, currency)+" "+describeMinimum(d, tier, currency))
 	}
 
+	if d.GetMaxUnits() > 0 {
+		clauses = append(clauses, "on at most "+Units(d.GetMaxUnits()))
+	}
 	if d.GetCapMinor() > 0 {
 		clauses = append(clauses, "up to "+money.Text(d.GetCapMinor(), currency))
 	}
 	if d.GetFreeShipping() && LowersGoods(d) {
 		clauses = append(clauses, "and free shipping")
 	}
-	clauses = append(clauses, minimum...)
+	if minimum != "" {
+		clauses = append(clauses, minimum)
+	}
 	if len(d.GetRequires()) > 0 {
 		clauses = append(clauses, "for carts tagged "+strings.Join(d.GetRequires(), " and "))
 	}
-	return strings.Join(clauses, ", ")
+	return clauses
+}
+
+// describeMinimum returns what a step requires, such as "from 50.00 USD and 6 units", or "".
+func describeMinimum(d *cofferv1.Discount, tier *cofferv1.DiscountTier, currency string) string {
+	var minimums []string
+	if tier.GetMinimumMinor() > 0 {
+		minimums = append(minimums, money.Text(tier.GetMinimumMinor(), currency))
+	}
+	if tier.GetMinimumUnits() > 0 {
+		minimums = append(minimums, Units(tier.GetMinimumUnits()))
+	}
+
+	var words []string
+	if len(minimums) > 0 {
+		words = append(words, "from "+strings.Join(minimums, " and "))
+	}
+	if d.GetAfterDiscounts() {
+		words = append(words, "after other discounts")
+	}
+	return strings.Join(words, " ")
+}
+
+// describeFunders returns a text such as "funded 70:30 by brand and shop".
+func describeFunders(funders []*cofferv1.QuoteFunder) string {
+	if len(funders) == 1 {
+		return "funded by " + funders[0].GetFunderId()
+	}
+
+	var names, weights []string
+	for _, f := range funders {
+		names, weights = append(names, f.GetFunderId()), append(weights, strconv.FormatInt(f.GetWeight(), 10))
+	}
+	return "funded " + strings.Join(weights, ":") + " by " + strings.Join(names, " and ")
+}
+
+// Units returns a number of units in words, such as "1 unit".
+func Units(n int64) string {
+	if n == 1 {
+		return "1 unit"
+	}
+	return strconv.FormatInt(n, 10) + " units"
 }
 
 // DescribeTier returns what one step of a discount gives, such as "30.00 USD off". It names no tag.
@@ -55,6 +125,10 @@ func DescribeTier(d *cofferv1.Discount, tier *cofferv1.DiscountTier, currency st
 		return count(d.GetGet(), "gift") + " at " + percent
 	case IsGift(d):
 		return count(d.GetGet(), "free gift")
+	case HasUnitPrice(d):
+		return "a price of " + money.Text(d.GetPriceMinor(), currency) + " for each unit"
+	case HasPrice(d):
+		return fmt.Sprintf("%d for %s", d.GetBuy(), money.Text(d.GetPriceMinor(), currency))
 	case IsBundle(d) && tier.GetPercent() > 0:
 		return bundle + "at " + percent
 	case IsBundle(d):
@@ -76,10 +150,10 @@ func describeBenefit(d *cofferv1.Discount, currency string) string {
 	switch {
 	case IsGift(d):
 		return benefit + " tagged " + strings.Join(d.GetGiftTags(), " or ") + describePurchase(d) + describeGoods(d, " of")
+	case d.GetPerUnit(), HasUnitPrice(d):
+		return benefit + describeGoods(d, " of")
 	case IsBundle(d):
 		return benefit + describeGoods(d, " among")
-	case d.GetPerUnit():
-		return benefit + describeGoods(d, " of")
 	case LowersGoods(d):
 		return benefit + describeGoods(d, "")
 	default:

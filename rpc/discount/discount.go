@@ -40,26 +40,51 @@ type stored struct {
 	Tiers    []storedTier `json:"tiers,omitempty"`
 	GiftTags []string     `json:"gift_tags,omitempty"`
 	PerUnit  bool         `json:"per_unit,omitempty"`
+
+	// The store accepts these, and the units of a tier, only from format 11.
+	MinimumUnits   int64          `json:"minimum_units,omitempty"`
+	MaxUnits       int64          `json:"max_units,omitempty"`
+	Price          int64          `json:"price_minor,omitempty"`
+	AfterDiscounts bool           `json:"after_discounts,omitempty"`
+	Exclusive      bool           `json:"exclusive,omitempty"`
+	Funders        []storedFunder `json:"funders,omitempty"`
 }
 
 type storedTier struct {
 	Minimum int64   `json:"minimum_minor"`
 	Percent float64 `json:"percent,omitempty"`
 	Amount  int64   `json:"amount_minor,omitempty"`
+	Units   int64   `json:"minimum_units,omitempty"`
+}
+
+type storedFunder struct {
+	ID     string `json:"funder_id"`
+	Weight int64  `json:"weight"`
 }
 
 // IsEmpty reports whether d is nil, or sets no field.
 func IsEmpty(d *cofferv1.Discount) bool { return proto.Size(d) == 0 }
 
-// IsBundle reports whether d gives units away.
-func IsBundle(d *cofferv1.Discount) bool { return d.GetBuy() > 0 || d.GetGet() > 0 }
+// IsBundle reports whether d gives units away, or sells them for a fixed price.
+func IsBundle(d *cofferv1.Discount) bool { return d.GetBuy() > 0 || d.GetGet() > 0 || HasPrice(d) }
+
+// HasPrice reports whether d is a bundle with a fixed price.
+func HasPrice(d *cofferv1.Discount) bool { return d.GetPriceMinor() != 0 }
+
+// HasUnitPrice reports whether the fixed price of d is that of each unit, and not that of a group.
+func HasUnitPrice(d *cofferv1.Discount) bool { return HasPrice(d) && d.GetBuy() <= 1 }
+
+// IsFreeGift reports whether d is a gift without a percentage.
+func IsFreeGift(d *cofferv1.Discount) bool { return IsGift(d) && d.GetPercent() == 0 }
 
 // IsGift reports whether d is a bundle that lowers other goods than those which earn it.
 func IsGift(d *cofferv1.Discount) bool { return len(d.GetGiftTags()) > 0 }
 
 // Tiers returns the steps of a discount, of which its own terms are the first.
 func Tiers(d *cofferv1.Discount) []*cofferv1.DiscountTier {
-	first := &cofferv1.DiscountTier{MinimumMinor: d.GetMinimumMinor(), Percent: d.GetPercent(), AmountMinor: d.GetAmountMinor()}
+	first := &cofferv1.DiscountTier{
+		MinimumMinor: d.GetMinimumMinor(), MinimumUnits: d.GetMinimumUnits(), Percent: d.GetPercent(), AmountMinor: d.GetAmountMinor(),
+	}
 	return append([]*cofferv1.DiscountTier{first}, d.GetTiers()...)
 }
 
@@ -124,9 +149,13 @@ func Text(d *cofferv1.Discount) string {
 		Percent: d.GetPercent(), Amount: d.GetAmountMinor(), FreeShipping: d.GetFreeShipping(), Minimum: d.GetMinimumMinor(), Cap: d.GetCapMinor(),
 		Buy: d.GetBuy(), Get: d.GetGet(), Only: d.GetOnly(), Except: d.GetExcept(), Requires: d.GetRequires(), Combines: d.GetCombines(),
 		GiftTags: d.GetGiftTags(), PerUnit: d.GetPerUnit(),
+		MinimumUnits: d.GetMinimumUnits(), MaxUnits: d.GetMaxUnits(), Price: d.GetPriceMinor(), AfterDiscounts: d.GetAfterDiscounts(), Exclusive: d.GetExclusive(),
 	}
 	for _, t := range d.GetTiers() {
-		s.Tiers = append(s.Tiers, storedTier{t.GetMinimumMinor(), t.GetPercent(), t.GetAmountMinor()})
+		s.Tiers = append(s.Tiers, storedTier{t.GetMinimumMinor(), t.GetPercent(), t.GetAmountMinor(), t.GetMinimumUnits()})
+	}
+	for _, f := range d.GetFunders() {
+		s.Funders = append(s.Funders, storedFunder{f.GetFunderId(), f.GetWeight()})
 	}
 
 	_ = encoder.Encode(s) // Check has rejected the numbers that JSON lacks
@@ -150,9 +179,13 @@ func Parse(text string) *cofferv1.Discount {
 		Percent: s.Percent, AmountMinor: s.Amount, FreeShipping: s.FreeShipping, MinimumMinor: s.Minimum, CapMinor: s.Cap,
 		Buy: s.Buy, Get: s.Get, Only: s.Only, Except: s.Except, Requires: s.Requires, Combines: s.Combines,
 		GiftTags: s.GiftTags, PerUnit: s.PerUnit,
+		MinimumUnits: s.MinimumUnits, MaxUnits: s.MaxUnits, PriceMinor: s.Price, AfterDiscounts: s.AfterDiscounts, Exclusive: s.Exclusive,
 	}
 	for _, t := range s.Tiers {
-		d.Tiers = append(d.Tiers, &cofferv1.DiscountTier{MinimumMinor: t.Minimum, Percent: t.Percent, AmountMinor: t.Amount})
+		d.Tiers = append(d.Tiers, &cofferv1.DiscountTier{MinimumMinor: t.Minimum, Percent: t.Percent, AmountMinor: t.Amount, MinimumUnits: t.Units})
+	}
+	for _, f := range s.Funders {
+		d.Funders = append(d.Funders, &cofferv1.QuoteFunder{FunderId: f.ID, Weight: f.Weight})
 	}
 
 	// A stored discount may have two spellings of one tag in only and except. It still applies to its other goods.
@@ -195,6 +228,12 @@ func OfCode(payload, campaign string) *cofferv1.Discount {
 
 // Payload returns the payload that gives a code the same discount, or "" if there is none. d may be nil.
 func Payload(d *cofferv1.Discount) string {
+	// Funders change no price, so a checkout that reads payloads can do without them.
+	if len(d.GetFunders()) > 0 {
+		d = proto.CloneOf(d)
+		d.Funders = nil
+	}
+
 	payload := Text(d)
 	if _, err := coupon.ParseDiscount(payload); err != nil {
 		return ""

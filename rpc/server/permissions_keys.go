@@ -58,6 +58,9 @@ func (g *requestGuard) checkRestriction(ctx context.Context, k *apikeys.Key, req
 		if f.FullName() == "coffer.v1.Discount.automatic" {
 			return auth.KeyDenied(k, "may not make a discount automatic, because that changes the price of every cart")
 		}
+		if f.FullName() == "coffer.v1.Discount.funders" {
+			return auth.KeyDenied(k, "may not name the funders of a discount, because that charges others")
+		}
 		if f.Name() == "limits" || isUncheckedRequest(f.Message()) {
 			return auth.KeyDenied(k, fmt.Sprintf("may not set the field %s, which can affect other budgets", f.Name()))
 		}

@@ -109,18 +109,7 @@ func PolicyText(c *cli.Context, p *cofferv1.BudgetPolicy, currency string) strin
 
 // DiscountText formats the discount of a campaign that has one.
 func DiscountText(b *cofferv1.Budget) string {
-	d := b.GetDiscount()
-
-	text := "discount: "
-	if d.GetAutomatic() {
-		text = "automatic discount: "
-	}
-
-	text += discount.Describe(d, b.GetCurrency())
-	if d.GetCombines() {
-		text += "; it combines with others"
-	}
-	return text
+	return "discount: " + discount.Describe(b.GetDiscount(), b.GetCurrency())
 }
 
 // SettingsText formats a budget's name, schedule, alerts and version on one line, and any discount on another.

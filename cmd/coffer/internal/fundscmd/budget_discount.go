@@ -23,21 +23,27 @@ const maxNamedOverrides = 10
 
 // discountFlags holds the terms of a campaign's discount.
 type discountFlags struct {
-	Percent      float64  `help:"Percentage off the goods, or off the units that a bundle would give away." placeholder:"12.5" range:"0 to 100"`
-	AmountOff    string   `help:"Fixed amount off the goods." type:"decimal" placeholder:"10.00" range:"more than 0"`
-	PerUnit      bool     `help:"Take the amount off each selected unit."`
-	Tier         []string `help:"A further step, such as 200.00=30.00 or 200.00=20%, which applies from that minimum; repeatable." placeholder:"MINIMUM=OFF"`
-	Buy          uint32   `help:"A bundle: the number of units to pay for. Three for two is --buy 2 --get 1." placeholder:"2" range:"0 to 1000"`
-	Get          uint32   `help:"A bundle: the number of units that are free. They are the cheapest." placeholder:"1" range:"0 to 1000"`
-	GiftTag      []string `help:"Give away a unit that has one of these tags, once or for every --buy units of the other goods; repeatable." placeholder:"TAG"`
-	FreeShipping bool     `help:"Pay for the shipping, alone or beside a discount on the goods."`
-	Minimum      string   `help:"The least that the selected goods must cost." type:"decimal" placeholder:"50.00" range:"0 or more"`
-	Cap          string   `help:"The most that the discount takes off. A fixed amount has no cap, unless it is for each unit." type:"decimal" placeholder:"30.00" range:"0 or more"`
-	Only         []string `help:"Select the goods that have one of these tags; repeatable." placeholder:"TAG"`
-	Except       []string `help:"Exclude the lines that have one of these tags; repeatable." placeholder:"TAG"`
-	Requires     []string `help:"Apply only to carts that have all of these tags; repeatable." placeholder:"TAG"`
-	Combines     bool     `help:"Apply on top of other discounts. A line gets at most one that does not combine."`
-	Automatic    bool     `help:"Apply without a code, to every cart that fits."`
+	Percent        float64  `help:"Percentage off the goods, or off the units that a bundle would give away." placeholder:"12.5" range:"0 to 100"`
+	AmountOff      string   `help:"Fixed amount off the goods." type:"decimal" placeholder:"10.00" range:"more than 0"`
+	PerUnit        bool     `help:"Take the amount off each selected unit."`
+	Price          string   `help:"Fixed price of each unit, or with --buy of that many units. Three for 25.00 is --buy 3 --price 25.00." type:"decimal" placeholder:"25.00" range:"more than 0"`
+	Tier           []string `help:"A further step, such as 200.00=30.00, 12units=20% or 200.00+12units=20%, which applies from that minimum; repeatable." placeholder:"MINIMUM=OFF"`
+	Buy            uint32   `help:"A bundle: the number of units to pay for. Three for two is --buy 2 --get 1." placeholder:"2" range:"0 to 1000"`
+	Get            uint32   `help:"A bundle: the number of units that are free. They are the cheapest." placeholder:"1" range:"0 to 1000"`
+	GiftTag        []string `help:"Give away a unit that has one of these tags, once or for every --buy units of the other goods; repeatable." placeholder:"TAG"`
+	FreeShipping   bool     `help:"Pay for the shipping, alone or beside a discount on the goods."`
+	Minimum        string   `help:"The least that the selected goods must cost." type:"decimal" placeholder:"50.00" range:"0 or more"`
+	MinimumUnits   int64    `help:"The least number of selected units." placeholder:"6" range:"0 or more"`
+	AfterDiscounts bool     `help:"Count towards the minimum only what all other discounts have left."`
+	MaxUnits       int64    `help:"The most units that the discount lowers in one cart. They are the cheapest." placeholder:"1" range:"0 or more"`
+	Cap            string   `help:"The most that the discount takes off. A fixed amount has no cap, unless it is for each unit." type:"decimal" placeholder:"30.00" range:"0 or more"`
+	Only           []string `help:"Select the goods that have one of these tags; repeatable." placeholder:"TAG"`
+	Except         []string `help:"Exclude the lines that have one of these tags; repeatable." placeholder:"TAG"`
+	Requires       []string `help:"Apply only to carts that have all of these tags; repeatable." placeholder:"TAG"`
+	Combines       bool     `help:"Apply on top of other discounts. A line gets at most one that does not combine."`
+	Exclusive      bool     `help:"Share no line with another campaign's discount, even one that combines."`
+	Funder         []string `help:"A party that bears a share of the cost, such as brand=70; repeatable." placeholder:"NAME=WEIGHT"`
+	Automatic      bool     `help:"Apply without a code, to every cart that fits."`
 
 	// given has the names of the command's flags that were given.
 	given map[string]bool
@@ -49,7 +55,7 @@ func (f *discountFlags) givesAny(flags ...string) bool {
 
 // namesGoodsDiscount reports whether the flags say how the goods are lowered.
 func (f *discountFlags) namesGoodsDiscount() bool {
-	return f.givesAny("percent", "amount-off", "buy", "get", "gift-tag")
+	return f.givesAny("percent", "amount-off", "price", "buy", "get", "gift-tag")
 }
 
 func (f *discountFlags) isGiven() bool {
@@ -57,11 +63,12 @@ func (f *discountFlags) isGiven() bool {
 }
 
 func (f *discountFlags) givesConditions() bool {
-	return f.givesAny("minimum", "cap", "only", "except", "requires", "tier", "per-unit")
+	return f.givesAny("minimum", "cap", "only", "except", "requires", "tier", "per-unit") ||
+		f.givesAny("minimum-units", "max-units", "after-discounts", "exclusive", "funder")
 }
 
 func (f *discountFlags) takesSomethingOff() bool {
-	return f.Percent != 0 || f.AmountOff != "" || f.Buy != 0 || f.Get != 0 || len(f.GiftTag) > 0 || f.FreeShipping
+	return f.Percent != 0 || f.AmountOff != "" || f.Price != "" || f.Buy != 0 || f.Get != 0 || len(f.GiftTag) > 0 || f.FreeShipping
 }
 
 // applyTo returns a copy of a discount, which may be nil, with the terms that the flags name.
@@ -78,7 +85,7 @@ func (f *discountFlags) applyTo(current *cofferv1.Discount, currency string) (*c
 
 	if f.changesKind(current) {
 		d.Percent, d.AmountMinor, d.PerUnit, d.Tiers = 0, 0, false, nil
-		d.Buy, d.Get, d.GiftTags = 0, 0, nil
+		d.Buy, d.Get, d.GiftTags, d.PriceMinor = 0, 0, nil, 0
 	}
 
 	cli.SetIf(f.given["amount-off"], &d.AmountMinor, minor("--amount-off", f.AmountOff))
@@ -88,20 +95,31 @@ func (f *discountFlags) applyTo(current *cofferv1.Discount, currency string) (*c
 	}
 
 	cli.SetIf(f.given["percent"], &d.Percent, f.Percent)
+	cli.SetIf(f.given["price"], &d.PriceMinor, minor("--price", f.Price))
 	cli.SetIf(f.given["buy"], &d.Buy, f.Buy)
 	cli.SetIf(f.given["get"], &d.Get, f.Get)
 	cli.SetIf(f.given["minimum"], &d.MinimumMinor, minor("--minimum", f.Minimum))
+	cli.SetIf(f.given["minimum-units"], &d.MinimumUnits, f.MinimumUnits)
+	cli.SetIf(f.given["after-discounts"], &d.AfterDiscounts, f.AfterDiscounts)
+	cli.SetIf(f.given["max-units"], &d.MaxUnits, f.MaxUnits)
 	cli.SetIf(f.given["free-shipping"], &d.FreeShipping, f.FreeShipping)
 	cli.SetIf(f.given["only"], &d.Only, discount.CleanTags(f.Only))
 	cli.SetIf(f.given["except"], &d.Except, discount.CleanTags(f.Except))
 	cli.SetIf(f.given["requires"], &d.Requires, discount.CleanTags(f.Requires))
 	cli.SetIf(f.given["combines"], &d.Combines, f.Combines)
+	cli.SetIf(f.given["exclusive"], &d.Exclusive, f.Exclusive)
 	cli.SetIf(f.given["automatic"], &d.Automatic, f.Automatic)
 	cli.SetIf(f.given["gift-tag"], &d.GiftTags, discount.CleanTags(f.GiftTag))
 	cli.SetIf(discount.IsGift(d) && d.GetGet() == 0 && !f.given["get"], &d.Get, 1)
 
 	tiers, tiersErr := parseTiers(f.Tier, currency)
 	cli.SetIf(f.given["tier"], &d.Tiers, tiers)
+
+	funders, err := discount.ParseFunders(f.Funder)
+	if err != nil {
+		return nil, cli.Usagef("--funder %v", err)
+	}
+	cli.SetIf(f.given["funder"], &d.Funders, funders)
 
 	if err := cmp.Or(invalid, tiersErr, launch.CheckDiscount(d)); err != nil {
 		return nil, cli.Usage(err)
@@ -114,6 +132,10 @@ func (f *discountFlags) changesKind(current *cofferv1.Discount) bool {
 	switch {
 	case f.given["amount-off"]:
 		return current.GetAmountMinor() == 0
+	case f.given["price"]:
+		return !discount.HasPrice(current)
+	case discount.HasPrice(current): // --buy 4 makes three for 25.00 four for 25.00
+		return f.givesAny("percent", "get", "gift-tag")
 	case f.givesAny("buy", "get", "gift-tag"):
 		return !discount.IsBundle(current)
 	case f.given["percent"]: // --percent 40 for the third unit of a bundle must not take 40 % off everything
@@ -129,8 +151,9 @@ func parseTiers(steps []string, currency string) (tiers []*cofferv1.DiscountTier
 		percent, isPercent := strings.CutSuffix(off, "%")
 
 		tier := &cofferv1.DiscountTier{}
-		var minimumErr, offErr error
-		tier.MinimumMinor, minimumErr = terminal.ParseMajor("--tier", minimum, currency)
+		minimumErr := parseMinimums(tier, minimum, currency)
+
+		var offErr error
 		if isPercent {
 			tier.Percent, offErr = strconv.ParseFloat(percent, 64)
 		} else {
@@ -146,6 +169,22 @@ func parseTiers(steps []string, currency string) (tiers []*cofferv1.DiscountTier
 		tiers = append(tiers, tier)
 	}
 	return tiers, nil
+}
+
+// parseMinimums reads what a step requires, which is 200.00, 12units or 200.00+12units.
+func parseMinimums(tier *cofferv1.DiscountTier, text, currency string) (err error) {
+	for minimum := range strings.SplitSeq(text, "+") {
+		count, isUnits := strings.CutSuffix(strings.TrimSuffix(minimum, "s"), "unit")
+
+		if !isUnits {
+			if tier.MinimumMinor, err = terminal.ParseMajor("--tier", minimum, currency); err != nil {
+				return err
+			}
+		} else if tier.MinimumUnits, err = strconv.ParseInt(strings.TrimSpace(count), 10, 64); err != nil {
+			return fmt.Errorf("--tier has the minimum %.40q (allowed: a whole number of units, such as 12units)", minimum)
+		}
+	}
+	return nil
 }
 
 // clearPayloadsAlone gives the shared codes the discount that their campaign has. req is what the other flags ask for.

@@ -32,7 +32,7 @@ func (b *budgetCreate) Check(given map[string]bool) error {
 	case b.Region != "":
 		return errors.New("--funds cannot be used with --region; create the campaign in each region, and then fund it once")
 	case given["code"] && !b.takesSomethingOff():
-		return errors.New("pass --code together with a discount: --percent, --amount-off, --buy and --get, --gift-tag, or --free-shipping")
+		return errors.New("pass --code together with a discount: --percent, --amount-off, --price, --buy and --get, --gift-tag, or --free-shipping")
 	case given["code"] && b.Code == "":
 		return errors.New("--code is empty; pass a code, or leave the flag out")
 	case !given["late-commit"]:
@@ -86,7 +86,7 @@ func offerClause(b *cofferv1.Budget, code string) string {
 		return ""
 	}
 
-	clause := ": " + discount.Describe(d, b.GetCurrency())
+	clause := ": " + discount.DescribeTerms(d, b.GetCurrency())
 	switch {
 	case d.GetAutomatic():
 		clause += ", automatically"
