@@ -22,7 +22,7 @@ func TestForms(t *testing.T) {
 		{&terms{Percent: 12.5}, `{"percent":12.5}`, true, "12.5% off"},
 		{&terms{AmountMinor: 500, MinimumMinor: 5000}, `{"amount_minor":500,"minimum_minor":5000}`, true, "5.00 USD off, from 50.00 USD"},
 		{&terms{FreeShipping: true, CapMinor: 700}, `{"free_shipping":true,"cap_minor":700}`, true, "free shipping, up to 7.00 USD"},
-		{&terms{Percent: 10, Combines: true}, `{"percent":10,"combines":true}`, false, "10% off"},
+		{&terms{Percent: 10, Combines: true}, `{"percent":10,"combines":true}`, false, "10% off (combines with other discounts)"},
 		{
 			&terms{Percent: 20, CapMinor: 1500, FreeShipping: true},
 			`{"percent":20,"free_shipping":true,"cap_minor":1500}`, false, "20% off, up to 15.00 USD, and free shipping",

@@ -75,7 +75,13 @@ func (s *cartService) admitCart(
 
 	// The cart enters the gate once, for all of its reads and holds. So the gate never refuses it half way, although
 	// the limits of package shard still can.
-	serve := func() { res, err = s.serveCart(ctx, m, cart, holder) }
+	serve := func() {
+		if m.GetEachLine() {
+			res, err = s.serveListing(ctx, m, cart, holder)
+		} else {
+			res, err = s.serveCart(ctx, m, cart, holder)
+		}
+	}
 	if r := s.gates.do(ctx, kind, 1, serve); r != nil {
 		return nil, r
 	}

@@ -15,6 +15,9 @@ func (s *cartService) HoldCart(ctx context.Context, m *cofferv1.HoldCartRequest)
 	if r := ledger.CheckID("order_id", m.GetOrderId()); r != nil {
 		return nil, r
 	}
+	if m.GetEachLine() {
+		return nil, ledger.Invalid("each_line", "true", "false", "is only for PriceCart")
+	}
 	return s.admitCart(ctx, shedding.NewWork, m, heldCart{s})
 }
 

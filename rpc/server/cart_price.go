@@ -16,6 +16,10 @@ import (
 // PriceCart does what HoldCart does, but only tries the holds.
 func (s *cartService) PriceCart(ctx context.Context, m *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
 	orderID := m.GetOrderId()
+	if m.GetEachLine() && orderID != "" {
+		return nil, pricing.NotInListing("order_id")
+	}
+
 	view := triedCart{s: s, view: s.store.NewCartView(), namesOrder: orderID != ""}
 	defer view.view.Close()
 

@@ -1,6 +1,8 @@
 package display
 
 import (
+	"strings"
+
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -21,6 +23,21 @@ func PricedCart(c *cli.Context, cart *cofferv1.HoldCartResponse) error {
 	warnOfRegion(c, cart.GetRegion())
 
 	return c.Show(cart, func() { printReceipt(c, cart) })
+}
+
+// Listing prints the result of a PriceCart with each_line, with a row for each line of its request.
+func Listing(c *cli.Context, req *cofferv1.HoldCartRequest, listing *cofferv1.HoldCartResponse) error {
+	return c.Show(listing, func() {
+		currency := listing.GetCurrency()
+		t := c.Table([]string{"item", "price", "discount", "due", "currency", "campaigns"}, "price", "discount", "due")
+
+		for i, l := range listing.GetLines() {
+			price, discount := req.GetLines()[i].GetPriceMinor()+l.GetTaxMinor(), l.GetDiscountMinor()
+			t.Row(l.GetLineId(), terminal.Major(price, currency), terminal.Major(discount, currency), terminal.Major(price-discount, currency),
+				currency, strings.Join(l.GetLabels(), ", "))
+		}
+		t.Print()
+	})
 }
 
 func printReceipt(c *cli.Context, cart *cofferv1.HoldCartResponse) {

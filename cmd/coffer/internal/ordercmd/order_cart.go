@@ -27,6 +27,8 @@ type cartFlags struct {
 	Automatic           *bool              `help:"Apply the discounts of automatic campaigns (default: true). To record a payment of the full price, pass --automatic=false." placeholder:"false"`
 	Code                []string           `help:"A coupon code or gift card; repeatable, up to 5." placeholder:"CODE" sep:"none"`
 	Discount            []string           `help:"The shop's own discount on the goods; repeatable." placeholder:"CAMPAIGN=AMOUNT" sep:"none"`
+	DiscountLine        []string           `help:"Limit the shop's own discount from a campaign to a line; repeatable." placeholder:"CAMPAIGN=LINE" sep:"none"`
+	Exclusive           []string           `help:"Keep all campaigns off the lines of the shop's own discount from this campaign; repeatable." placeholder:"CAMPAIGN" sep:"none"`
 	Customer            string             `help:"The customer (default: a guest)." placeholder:"ID"`
 	UseWallet           bool               `help:"Pay with the customer's store credit, after the gift cards."`
 	MinimumCharge       string             `help:"The least that gift cards and store credit leave due, unless they pay everything." default:"0"`
@@ -37,6 +39,7 @@ type cartFlags struct {
 
 type orderPrice struct {
 	Order     string `arg:"" optional:"" help:"Order ID. What that order holds counts as available."`
+	EachLine  bool   `help:"Price each line as a cart of its own, as for a list of products."`
 	cartFlags `embed:""`
 }
 
@@ -46,7 +49,8 @@ it shows a cart or a product. A code that cannot be used is left out, and shown 
 
 Examples:
   coffer order price --currency BRL --item shoes=100.00
-  coffer order price o-1003 --currency BRL --item shoes=100.00 --customer c-17 --code SPRING10`
+  coffer order price o-1003 --currency BRL --item shoes=100.00 --customer c-17 --code SPRING10
+  coffer order price --currency BRL --each-line --item shoes=100.00 --item hat=20.00`
 }
 
 func (o *orderPrice) Run(c *cli.Context) error {
@@ -54,12 +58,17 @@ func (o *orderPrice) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	req.EachLine = o.EachLine
 
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.HoldCartResponse, error) {
 		return s.PriceCart(ctx, req)
 	})
 	if err != nil {
 		return err
+	}
+
+	if o.EachLine {
+		return display.Listing(c, req, res)
 	}
 	return display.PricedCart(c, res)
 }
@@ -180,5 +189,29 @@ func (o *cartFlags) discounts() (discounts []*cofferv1.CartDiscount, _ error) {
 		}
 		discounts = append(discounts, &cofferv1.CartDiscount{Campaign: campaign, AmountMinor: amount})
 	}
-	return discounts, nil
+	return discounts, o.refineDiscounts(discounts)
+}
+
+// refineDiscounts applies the flags that name one of the shop's own discounts by its campaign.
+func (o *cartFlags) refineDiscounts(discounts []*cofferv1.CartDiscount) error {
+	named := slices.Clone(o.Exclusive)
+	lines := map[string][]string{}
+	for _, text := range o.DiscountLine {
+		campaign, line, _ := strings.Cut(text, "=")
+		if campaign == "" || line == "" {
+			return cli.Usagef("--discount-line is %.80q (allowed: CAMPAIGN=LINE, such as OUTLET=boots)", text)
+		}
+		named, lines[campaign] = append(named, campaign), append(lines[campaign], line)
+	}
+
+	for _, campaign := range named {
+		if !slices.ContainsFunc(discounts, func(d *cofferv1.CartDiscount) bool { return d.GetCampaign() == campaign }) {
+			return cli.Usagef("--exclusive or --discount-line names the campaign %.80q, which no --discount has", campaign)
+		}
+	}
+
+	for _, d := range discounts {
+		d.LineIds, d.Exclusive = lines[d.GetCampaign()], slices.Contains(o.Exclusive, d.GetCampaign())
+	}
+	return nil
 }

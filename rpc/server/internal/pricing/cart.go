@@ -42,11 +42,16 @@ type Cart struct {
 	// benefits has the shop's own discounts, the codes, and then the wallet and the automatic campaigns.
 	benefits []*Benefit
 
+	// undiscounted is empty, except in the trial of a near miss.
+	undiscounted undiscounted
+
 	// indexed and foldedTags are the caches of [Cart.index] and [Cart.fold].
 	indexed    *lineIndex
 	foldedTags map[string]string
 	// drafted is the cache of [Cart.currentDraft].
 	drafted *draft
+	// listing is the result of [Cart.List], or nil.
+	listing *Listing
 }
 
 // Benefit is a discount, a code or a wallet that a cart asks for, or an automatic campaign.
@@ -74,6 +79,8 @@ type Benefit struct {
 	// amount is that of the shop's own discount, or the most that a gift card or wallet can pay.
 	amount  int64
 	lineIDs []string
+	// exclusive is set if the shop's own discount keeps campaigns off its lines.
+	exclusive bool
 	// heldElsewhere is what other orders hold of a gift card.
 	heldElsewhere int64
 	// terms is set for a promotion, which is a coupon or an automatic campaign.
@@ -90,7 +97,7 @@ func New(m *cofferv1.HoldCartRequest) (*Cart, *ledger.Rejection) {
 
 	r := cmp.Or(
 		c.addAttribute(ledger.CustomerAttribute, m.GetCustomer()), c.addAttribute("address", m.GetAddress()),
-		c.readLines(), discount.CheckTagSizes("tags", m.GetTags()), c.addDiscounts(),
+		c.readLines(), checkListing(m), discount.CheckTagSizes("tags", m.GetTags()), c.addDiscounts(),
 	)
 	if r != nil {
 		return nil, r
@@ -147,7 +154,7 @@ func (c *Cart) addDiscounts() *ledger.Rejection {
 
 		c.benefits = append(c.benefits, &Benefit{
 			kind: cofferv1.BenefitKind_BENEFIT_KIND_DISCOUNT, key: c.unusedKey(keyOf("discount", d.GetCampaign())), label: d.GetCampaign(),
-			budget: d.GetCampaign(), amount: d.GetAmountMinor(), lineIDs: d.GetLineIds(),
+			budget: d.GetCampaign(), amount: d.GetAmountMinor(), lineIDs: d.GetLineIds(), exclusive: d.GetExclusive(),
 		})
 	}
 	return nil

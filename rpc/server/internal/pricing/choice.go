@@ -10,15 +10,16 @@ import (
 // This file chooses among the plans of a cart. Trying every division of the lines would take too long, so it tries a few
 // for each promotion. One of them gives that promotion all of its lines.
 
-// isExclusiveCode reports whether a cart can use a promotion only instead of its other such codes.
-func (p *promotion) isExclusiveCode() bool { return !p.automatic && !p.terms.GetCombines() }
+// isSoleCode reports whether a cart can use a promotion only instead of its other such codes.
+func (p *promotion) isSoleCode() bool { return !p.automatic && !p.terms.GetCombines() }
 
 // choice is the best stack so far, and the plans that may still beat it.
 type choice struct {
 	*draft
 	best stack
-	// score is that of best.
-	score score
+	// score is that of best. before is what the draft costs without a plan.
+	score  score
+	before int64
 	// tries counts the plans so far.
 	tries   int
 	waiting []candidate
@@ -50,35 +51,48 @@ type candidate struct {
 // choose returns the stack with the lowest total. A tie keeps the earlier one, so a code is used only if it lowers the total.
 //
 // Goods of 100.00 have an automatic 20 %. A code for 10 % changes nothing, and one for 30 % replaces the 20 %.
-func (d *draft) choose(promotions []*promotion) stack {
-	fitting := filter(promotions, (*promotion).fits)
+func (d *draft) choose(leftOut []*Benefit) stack {
+	fitting := filter(d.promotions, func(p *promotion) bool { return p.fits() && !p.sitsOut && !slices.Contains(leftOut, p.Benefit) })
 	if len(fitting) == 0 {
 		return d.own
 	}
 
 	withCode := func(code *promotion) []*promotion {
-		return filter(fitting, func(p *promotion) bool { return p == code || !p.isExclusiveCode() })
+		return filter(fitting, func(p *promotion) bool { return p == code || !p.isSoleCode() })
 	}
 
-	codes := filter(fitting, (*promotion).isExclusiveCode)
+	codes := filter(fitting, (*promotion).isSoleCode)
 	slices.SortStableFunc(codes, func(a, b *promotion) int { return cmp.Compare(a.budget, b.budget) })
 
-	c := choice{draft: d, best: d.own, waiting: make([]candidate, 0, 2*len(fitting)+1)}
+	c := choice{draft: d, best: d.own, before: d.costOf(d.own.open), waiting: make([]candidate, 0, 2*len(fitting)+1)}
 	withoutCode := withCode(nil)
 	c.try(withoutCode, order{})
-	c.tryOrders(withoutCode)
+	c.tryAll(withoutCode)
 	for _, code := range codes {
-		c.tryOrders(withCode(code))
+		c.tryAll(withCode(code))
 	}
 
-	// A further discount can move shares to a line with less tax, and so raise the total. A mug with 50 % tax is free by a
-	// code. As a gift too, it would keep only a part of its discount, and be taxed on the rest.
+	// A further discount can raise the total. A sale takes 5.50 off a coat of 55.00, which then misses free shipping of 10.00
+	// from 50.00 after discounts.
 	for i, p := range fitting {
 		c.try(fitting[i:i+1], order{parts: p.parts})
 	}
 
 	c.applyWaiting()
 	return c.best
+}
+
+// tryAll tries the orders of some promotions, and then of those that are not exclusive, or are the plan's code.
+//
+// Boots have an exclusive 10 %, a scarf has a sale of 20 %, and a code of 30 % combines. The boots are cheaper with the code.
+func (c *choice) tryAll(promotions []*promotion) {
+	c.tryOrders(promotions)
+
+	isExclusiveSale := func(p *promotion) bool { return p.automatic && p.terms.GetExclusive() }
+	combines := func(p *promotion) bool { return p.terms.GetCombines() }
+	if slices.ContainsFunc(promotions, isExclusiveSale) && slices.ContainsFunc(promotions, combines) {
+		c.tryOrders(filter(promotions, func(p *promotion) bool { return !isExclusiveSale(p) }))
+	}
 }
 
 // tryOrders tries the parts by their rates, and then with each promotion in front.
@@ -132,7 +146,7 @@ func (c *choice) try(promotions []*promotion, o order) plan {
 }
 
 func (c *choice) keepIfBest(s stack, try int) {
-	if own := (score{c.savedBy(s), try}); own.beats(c.score) {
+	if own := (score{c.before - c.costOf(s.open), try}); own.beats(c.score) {
 		c.best, c.score = s, own
 	}
 }
@@ -177,7 +191,7 @@ func (d *draft) mostSavedBy(claims plan) (most int64, isKnown bool) {
 	stacks := false
 	for i := range claims {
 		claim := &claims[i]
-		if claim.by.ceiling != 0 {
+		if mayMissMinimum := claim.by.terms.GetAfterDiscounts() && claim.most > 0; mayMissMinimum || claim.by.ceiling != 0 {
 			return 0, false
 		}
 
@@ -210,7 +224,7 @@ func oncePerCampaign(promotions []*promotion) []*promotion {
 		}
 
 		twins := filter(kept, func(p *promotion) bool { return p.budget == code.budget })
-		stays := twins[max(0, slices.IndexFunc(twins, (*promotion).isExclusiveCode))]
+		stays := twins[max(0, slices.IndexFunc(twins, (*promotion).isSoleCode))]
 		kept = filter(kept, func(p *promotion) bool { return p == stays || p.budget != code.budget })
 	}
 	return kept

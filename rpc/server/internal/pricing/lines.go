@@ -11,13 +11,19 @@ import (
 
 // This file has the sets of a cart's lines, and the amounts that belong to them.
 
-// maxLines is the size of the largest cart with the two lines that a trial adds.
-const maxLines = ledger.MaxQuoteLines + 2
+const (
+	// maxCodes is the bound that the schema sets.
+	maxCodes = 5
+	// maxLines is the size of the largest cart with the two lines that a trial adds, and one that each promotion cuts off.
+	maxLines = ledger.MaxQuoteLines + 2 + ledger.MaxAutomatic + maxCodes
+)
 
 // lineSet has positions of lines.
 type lineSet [(maxLines + 63) / 64]uint64
 
 func (s *lineSet) add(line int) { s[line/64] |= 1 << (line % 64) }
+
+func (s *lineSet) remove(line int) { s[line/64] &^= 1 << (line % 64) }
 
 func (s lineSet) has(line int) bool { return s[line/64]&(1<<(line%64)) != 0 }
 
@@ -32,13 +38,10 @@ func (s lineSet) size() (n int) {
 
 // rank returns the number of the set's lines that come before a line.
 func (s lineSet) rank(line int) (n int) {
-	for other := range s.all() {
-		if other >= line {
-			break
-		}
-		n++
+	for _, word := range s[:line/64] {
+		n += bits.OnesCount64(word)
 	}
-	return n
+	return n + bits.OnesCount64(s[line/64]&(1<<(line%64)-1))
 }
 
 func (s lineSet) union(other lineSet) lineSet {

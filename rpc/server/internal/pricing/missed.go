@@ -35,18 +35,19 @@ func (p *Priced) lostSales() (lost []refusal) {
 
 // wouldGive returns what a promotion would take off the cart if it could pay any amount.
 func (p *Priced) wouldGive(b *Benefit) int64 {
-	unbarred := *b
-	unbarred.ceiling = 0
-
-	candidate := p.draft.promotionOf(&unbarred)
-	if !candidate.fits() {
+	if !p.draft.Admits(b.terms) {
 		return 0
 	}
 
-	promotions := append(without(p.draft.promotions, b), candidate)
-	slices.SortStableFunc(promotions, compareTurns)
+	unbarred := *b
+	unbarred.ceiling, unbarred.refusal = 0, 0
 
-	chosen := p.draft.choose(promotions)
+	// The promotion may give a gift or cut a line, so it needs a draft of its own.
+	cart := *p.draft.Cart
+	cart.benefits = slices.Clone(cart.benefits)
+	cart.benefits[slices.Index(cart.benefits, b)] = &unbarred
+
+	chosen := cart.newDraft(variant{earlier: p.draft}).chooseAmongAll()
 	if l := chosen.layerOf(&unbarred); l != nil {
 		return l.amount()
 	}

@@ -3,7 +3,9 @@ package pricing
 import (
 	"cmp"
 	"slices"
+	"strings"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
@@ -22,7 +24,9 @@ const (
 type goal struct {
 	*promotion
 	tier    *cofferv1.DiscountTier
-	missing int64
+	missing extent
+	// cost is the price of goods that supply all that is missing.
+	cost int64
 	// lacksLine is set if the cart has no line for the shipping or the gift.
 	lacksLine bool
 }
@@ -36,37 +40,79 @@ func (p *Priced) findGoals() (goals []goal) {
 			continue
 		}
 
-		all := p.draft.goalAbove(promo, promo.price)
+		all := p.draft.goalAbove(promo, p.extentBeside(promo, promo.counted(promo.lowered)))
 		if all.tier == nil && all.lacksLine {
 			all.tier = promo.tiers[0]
 		}
-
-		// A coat of 95.00 and a free mug of 10.00 have passed 100.00. But the gift has taken the mug, so the cart lacks 5.00.
-		own := p.draft.goalAbove(promo, sumOf(p.untaken(promo), p.draft.own.open))
-		isPassed := own.tier != all.tier && own.missing < own.tier.GetMinimumMinor()
-
 		if all.tier != nil {
 			goals = append(goals, all)
 		}
-		if isPassed {
-			goals = append(goals, own)
+
+		// A coat of 95.00 and a hat of 10.00 have passed 100.00. But a sale has taken the hat, so the cart lacks 5.00.
+		if untaken := p.extentBeside(promo, p.untaken(promo)); untaken.price > 0 {
+			if own := p.draft.goalAbove(promo, untaken); own.tier != nil && own.tier != all.tier {
+				goals = append(goals, own)
+			}
 		}
 	}
 
-	goals = slices.DeleteFunc(goals, func(g goal) bool { return g.missing > maxPrice })
-	slices.SortFunc(goals, func(a, b goal) int { return cmp.Or(cmp.Compare(a.missing, b.missing), cmp.Compare(a.budget, b.budget)) })
+	goals = slices.DeleteFunc(goals, func(g goal) bool { return g.cost > maxPrice || g.missing.units > ledger.MaxQuantity })
+	slices.SortFunc(goals, func(a, b goal) int { return cmp.Or(cmp.Compare(a.cost, b.cost), cmp.Compare(a.budget, b.budget)) })
 	return goals
 }
 
-// goalAbove returns a goal without a tier if a price has reached all of them.
-func (d *draft) goalAbove(p *promotion, price int64) goal {
+// extentBeside returns what some lines count for a promotion, beside the discounts that the cart has. A minimum after
+// discounts counts what the earlier ones leave, except for those that the promotion would replace.
+func (p *Priced) extentBeside(promo *promotion, lines lineSet) extent {
+	d := p.draft
+	if !promo.terms.GetAfterDiscounts() {
+		return d.extentOf(promo, lines, d.own.open)
+	}
+
+	left, goods := stack{open: slices.Clone(d.own.open)}, newPart(promo, false, promo.lowered)
+	for i := len(d.own.layers); i < len(p.stack.layers); i++ {
+		l := &p.stack.layers[i]
+		isReplaced := discount.LowersGoods(promo.terms) && !promo.terms.GetCombines() && l.claim.excludes(&goods)
+
+		if compareTurns(l.claim.by, promo) < 0 && !isReplaced {
+			left.lower(l.goods)
+		}
+	}
+	return d.extentOf(promo, lines, left.open)
+}
+
+// goalAbove returns a goal without a tier if some goods have reached all of them.
+//
+// Four bottles of 8.00 lack two units for "10 % from six bottles", which cost 16.00. Free shipping that lacks 10.00 is nearer.
+func (d *draft) goalAbove(p *promotion, goods extent) goal {
 	g := goal{promotion: p, lacksLine: d.lacksLine(p)}
 
-	if next := slices.IndexFunc(p.tiers, func(t *cofferv1.DiscountTier) bool { return t.GetMinimumMinor() > price }); next >= 0 {
-		g.tier = p.tiers[next]
-		g.missing = d.withOwnShare(p, g.tier.GetMinimumMinor()-price)
+	next := slices.IndexFunc(p.tiers, func(t *cofferv1.DiscountTier) bool { return !goods.reaches(t) })
+	if next < 0 {
+		return g
 	}
+	g.tier = p.tiers[next]
+
+	if lacking := g.tier.GetMinimumMinor() - goods.price; lacking > 0 {
+		g.missing.price = d.withOwnShare(p, lacking)
+	}
+	g.missing.units = max(0, g.tier.GetMinimumUnits()-goods.units)
+	g.cost = max(g.missing.price, d.costOfUnits(p, g.missing.units))
 	return g
+}
+
+// costOfUnits returns the price of some more of the cheapest selected unit, rounded up. It may be anything above maxPrice.
+func (d *draft) costOfUnits(p *promotion, units int64) int64 {
+	if units == 0 {
+		return 0
+	}
+
+	each := int64(trialPrice)
+	if cheapest := d.cheapestUnits(p.goods, 1); cheapest.units > 0 {
+		onLine := d.unitsOn(cheapest.last)
+		each = (d.own.open[cheapest.last] + onLine - 1) / onLine
+	}
+	return each * min(units, maxPrice/each+1)
 }
 
 // withOwnShare raises a missing amount by what the shop's own discounts would move to the selected goods.
@@ -76,10 +122,25 @@ func (d *draft) goalAbove(p *promotion, price int64) goal {
 func (d *draft) withOwnShare(p *promotion, lacking int64) (missing int64) {
 	const maxRounds = 8
 
-	missing = lacking
-	for round := 0; len(d.own.layers) > 0 && round < maxRounds && missing <= maxPrice; round++ {
-		larger := d.withLines(goal{promotion: p, missing: missing}.lackingLines())
-		gained := sumOf(larger.selectionOf(p.terms).goods, larger.ownDiscounts().open) - p.price
+	if len(d.request.GetDiscounts()) == 0 {
+		return lacking
+	}
+
+	// A free gift counts for nothing, whatever its share is.
+	selected := func(c *Cart) int64 {
+		goods := c.selectionOf(p.terms).goods
+		for line := range d.freed.all() {
+			if line < len(d.lines) {
+				goods.remove(line)
+			}
+		}
+		return sumOf(goods, c.ownDiscounts().open)
+	}
+
+	missing, before := lacking, selected(d.Cart)
+	for round := 0; round < maxRounds && missing <= maxPrice; round++ {
+		larger := d.withLines(goal{promotion: p, cost: missing}.lackingLines())
+		gained := selected(larger) - before
 		if gained >= lacking {
 			break
 		}
@@ -90,12 +151,11 @@ func (d *draft) withOwnShare(p *promotion, lacking int64) (missing int64) {
 
 // untaken returns the goods that count for a promotion beside the cart's other discounts.
 func (p *Priced) untaken(promo *promotion) lineSet {
-	goods := promo.goods
-	if promo.isGift() || !discount.LowersGoods(promo.terms) {
-		return goods
+	if promo.countsAll() {
+		return promo.goods
 	}
 
-	left := newPart(promo, false, goods)
+	left := newPart(promo, false, promo.lowered)
 	for i := range p.stack.layers {
 		c := &p.stack.layers[i].claim
 		if isOther := c.by != nil && c.by != promo; isOther && c.excludes(&left) {
@@ -137,7 +197,8 @@ func (p *Priced) NearMisses(funds map[string]int64) (misses []*cofferv1.NearMiss
 
 		if amount := p.draft.trial(g); amount > 0 && amount <= funds[g.budget] {
 			misses = append(misses, &cofferv1.NearMiss{
-				Label: g.label, BenefitKey: g.key, MissingMinor: g.missing, Tier: g.tier, Message: g.sentence(p.Hold.GetCurrency()),
+				Label: g.label, BenefitKey: g.key, MissingMinor: g.missing.price, MissingUnits: g.missing.units, Tier: g.tier,
+				GiftTags: g.terms.GetGiftTags(), Message: g.sentence(p.Hold.GetCurrency()),
 			})
 		}
 	}
@@ -146,10 +207,13 @@ func (p *Priced) NearMisses(funds map[string]int64) (misses []*cofferv1.NearMiss
 
 // trial prices the cart with what it lacks for a goal. It returns what the campaign then gives, or 0 if not at that tier.
 func (d *draft) trial(g goal) int64 {
-	larger := d.withLines(g.lackingLines()).newDraft(d)
-	s, _ := larger.chooseWithinRoom()
+	larger := d.withLines(g.lackingLines())
+	if g.terms.GetAfterDiscounts() && g.cost > 0 {
+		larger.undiscounted = undiscounted{goal: g.Benefit, line: len(d.lines)}
+	}
+	chosen, _ := larger.newDraft(variant{earlier: d}).chooseWithinRoom()
 
-	l := s.layerOf(g.Benefit)
+	l := chosen.layerOf(g.Benefit)
 	if l == nil {
 		return 0
 	}
@@ -157,18 +221,39 @@ func (d *draft) trial(g goal) int64 {
 		return l.amount()
 	}
 
-	reached := larger.tierOn(l.claim.by, l.claim.goods)
-	if l.claim.goods.isEmpty() || reached.GetMinimumMinor() != g.tier.GetMinimumMinor() {
-		return 0
+	// Further units cost money too, which may reach a higher tier.
+	reached, wanted := slices.Index(g.tiers, l.tier), slices.Index(g.tiers, g.tier)
+	if reached == wanted || reached > wanted && g.missing.units > 0 {
+		return l.amount()
 	}
-	return l.amount()
+	return 0
+}
+
+// undiscounted is the line that a trial adds for a minimum after discounts. It counts in full, because what is missing is
+// an amount after discounts too.
+type undiscounted struct {
+	goal *Benefit
+	line int
+}
+
+// from returns the line if a promotion must not lower it. One that would replace the goal's discount still competes for it.
+func (u undiscounted) from(b *Benefit, m manner) (lines lineSet) {
+	if u.goal == nil || u.goal == b {
+		return lines
+	}
+
+	goal := mannerOf(u.goal.terms, false)
+	if isRival := discount.LowersGoods(u.goal.terms) && goal.isSole && goal.excludes(m); !isRival {
+		lines.add(u.line)
+	}
+	return lines
 }
 
 func (g goal) lackingLines() (lines []*cofferv1.CartLine) {
 	first := func(tags []string) []string { return tags[:min(len(tags), 1)] }
 
-	if g.missing > 0 {
-		lines = append(lines, &cofferv1.CartLine{PriceMinor: new(g.missing), Tags: first(g.terms.GetOnly())})
+	if g.cost > 0 {
+		lines = append(lines, &cofferv1.CartLine{PriceMinor: new(g.cost), Quantity: g.missing.units, Tags: first(g.terms.GetOnly())})
 	}
 	if g.lacksLine {
 		lines = append(lines, &cofferv1.CartLine{PriceMinor: new(int64(trialPrice)), Tags: first(g.terms.GetGiftTags()), Shipping: !g.isGift()})
@@ -191,13 +276,24 @@ func (c *Cart) withLines(further []*cofferv1.CartLine) *Cart {
 // sentence returns the message for the shopper. It names no tag, because tags are the shop's own words.
 func (g goal) sentence(currency string) string {
 	benefit := discount.DescribeTier(g.terms, g.tier, currency)
-	if g.missing == 0 {
+	if g.cost == 0 {
 		return "Your cart qualifies for " + benefit + "."
 	}
 
-	missing := money.Text(g.missing, currency)
+	var lacks []string
+	if g.missing.units > 0 {
+		lacks = append(lacks, discount.Units(g.missing.units))
+	}
+	if g.missing.price > 0 {
+		lacks = append(lacks, money.Text(g.missing.price, currency))
+	}
+
+	missing := strings.Join(lacks, " and ")
 	if len(g.terms.GetOnly())+len(g.terms.GetExcept()) > 0 {
 		missing += " of eligible goods"
+	}
+	if g.terms.GetAfterDiscounts() {
+		missing += " after discounts"
 	}
 	return "Add " + missing + " for " + benefit + "."
 }

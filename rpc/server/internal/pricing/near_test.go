@@ -2,6 +2,7 @@ package pricing
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -105,9 +106,15 @@ func TestAnyCartGetsANearMissOnceItHasWhatIsMissing(t *testing.T) {
 		for _, miss := range nearMisses(p, 1<<62) {
 			larger := s
 			for _, g := range p.goals() {
-				if g.key == miss.GetBenefitKey() && g.missing == miss.GetMissingMinor() {
+				if g.key == miss.GetBenefitKey() && g.missing == (extent{miss.GetMissingMinor(), miss.GetMissingUnits()}) {
 					larger.lines = append(s.lines[:len(s.lines):len(s.lines)], g.lackingLines()...)
 				}
+			}
+
+			// Goods that a shopper adds get the other discounts too, so a minimum after discounts needs more of them.
+			i := slices.IndexFunc(s.promotions, func(p promo) bool { return p.campaign == miss.GetLabel() })
+			if s.promotions[i].terms.GetAfterDiscounts() {
+				continue
 			}
 
 			if got := larger.cart(t).Price(); heldOf(got, miss.GetBenefitKey()) == 0 {

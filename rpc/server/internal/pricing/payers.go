@@ -9,6 +9,9 @@ type Payer struct {
 
 // Payers returns the campaigns of the discounts that [Cart.Price] will give, if the order has room for all of them.
 func (c *Cart) Payers() []Payer {
+	if c.listing != nil {
+		return c.listing.payers()
+	}
 	layers := c.currentDraft().chooseAmongAll().layers
 
 	payers := make([]Payer, len(layers))

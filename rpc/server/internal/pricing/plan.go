@@ -3,19 +3,61 @@ package pricing
 import (
 	"slices"
 
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
 // This file hands out the lines of a cart. A line goes to at most one discount that does not combine, and to at most one
-// bundle.
+// bundle. The line of an exclusive discount goes to no other.
+
+// manner says with which others a discount shares no line.
+type manner struct {
+	// isSole is set if the promotion does not combine, and isBundle for the goods of a bundle. An exclusive one is sole too.
+	isSole, isBundle, isExclusive bool
+}
+
+func mannerOf(terms *cofferv1.Discount, isShipping bool) manner {
+	return manner{isSole: !terms.GetCombines(), isBundle: !isShipping && discount.IsBundle(terms), isExclusive: terms.GetExclusive()}
+}
+
+// excludes reports whether a line can get only one of two discounts.
+func (m manner) excludes(other manner) bool {
+	return m.isSole && other.isSole || m.isBundle && other.isBundle || m.isExclusive || other.isExclusive
+}
+
+// taken has the lines that the discounts of each manner have.
+type taken struct{ sole, bundled, exclusive lineSet }
+
+func (t *taken) add(m manner, lines lineSet) {
+	if m.isSole {
+		t.sole = t.sole.union(lines)
+	}
+	if m.isBundle {
+		t.bundled = t.bundled.union(lines)
+	}
+	if m.isExclusive {
+		t.exclusive = t.exclusive.union(lines)
+	}
+}
+
+// from returns the lines that a further discount cannot get.
+func (t *taken) from(m manner) lineSet {
+	lines := t.exclusive
+	if m.isSole {
+		lines = lines.union(t.sole)
+	}
+	if m.isBundle || m.isExclusive {
+		lines = lines.union(t.bundled)
+	}
+	return lines
+}
 
 // part is the goods of a promotion, or its free shipping. The code BOTH gives 15 % and free shipping. It may lose the shoes
 // to a sale of 20 %, and still ship them.
 type part struct {
 	of         *promotion
 	isShipping bool
-	// isExclusive is set if the promotion does not combine. isBundle is set for the goods of a bundle.
-	isExclusive, isBundle bool
+	manner
 	// lines is what the part takes if it is alone, and rate is what it then gives of their price.
 	lines lineSet
 	rate  ratio
@@ -30,26 +72,31 @@ type rest struct {
 }
 
 func newPart(of *promotion, isShipping bool, lines lineSet) part {
-	return part{of: of, isShipping: isShipping, isExclusive: !of.terms.GetCombines(), isBundle: !isShipping && discount.IsBundle(of.terms), lines: lines}
+	return part{of: of, isShipping: isShipping, manner: mannerOf(of.terms, isShipping), lines: lines}
 }
 
-// partsOf returns the parts of a promotion that give something.
-func (d *draft) partsOf(p *promotion) (parts []*part) {
+// addParts gives a promotion those of its parts that give something.
+func (d *draft) addParts(p *promotion) {
+	if !p.isEarned() {
+		return
+	}
+
 	add := func(isShipping bool, r reduction) {
 		if r.amount > 0 {
 			t := newPart(p, isShipping, r.lines)
 			t.rate = ratio{r.amount, sumOf(r.lines, d.own.open)}
-			parts = append(parts, &t)
+			p.parts = append(p.parts, &t)
 		}
 	}
 
-	add(false, d.offGoods(p, p.lowered(), d.own.open))
-	add(true, offShipping(p, p.shipping, d.own.open))
-	return parts
+	if p.given == 0 {
+		add(false, d.offGoods(p, p.lowered, d.own.open))
+	}
+	add(true, d.offShipping(p, p.shipping.without(d.closedTo(p, true)), d.own.open))
 }
 
 // competes reports whether a part keeps its lines from others.
-func (t *part) competes() bool { return t.isExclusive || t.isBundle }
+func (t *part) competes() bool { return t.isSole || t.isBundle }
 
 func (p *promotion) competes() bool { return slices.ContainsFunc(p.parts, (*part).competes) }
 
@@ -113,9 +160,7 @@ func (c *claim) take(t *part, lines lineSet, amount int64) {
 
 // excludes reports whether a claim has taken lines from the part of another promotion.
 func (c *claim) excludes(t *part) bool {
-	winner := newPart(c.by, t.isShipping, *c.linesOf(t))
-	compete := t.isExclusive && winner.isExclusive || t.isBundle && winner.isBundle
-	return compete && winner.lines.overlaps(t.lines)
+	return mannerOf(c.by.terms, t.isShipping).excludes(t.manner) && c.linesOf(t).overlaps(t.lines)
 }
 
 // plan has a claim for each promotion, in the order in which they apply.
@@ -158,36 +203,24 @@ func (d *draft) makePlan(promotions []*promotion, o order) plan {
 	claims := d.lastPlan[:len(promotions)]
 	for i, p := range promotions {
 		claims[i] = claim{by: p}
-		for _, t := range p.parts {
-			if !t.competes() {
-				claims[i].take(t, t.lines, t.rate.numerator)
-			}
+	}
+
+	var taken taken
+	for t := range o.all {
+		if c := claims.claimOf(t.of); c != nil {
+			lines, amount := d.takenBy(t, taken.from(t.manner))
+			c.take(t, lines, amount)
+			taken.add(t.manner, lines)
 		}
 	}
 
-	var exclusive, bundled lineSet
-	for t := range o.all {
-		c := claims.claimOf(t.of)
-		if c == nil {
-			continue
-		}
-
-		var taken lineSet
-		if t.isExclusive {
-			taken = exclusive
-		}
-		if t.isBundle {
-			taken = taken.union(bundled)
-		}
-
-		lines, amount := d.takenBy(t, taken)
-		c.take(t, lines, amount)
-
-		if t.isExclusive {
-			exclusive = exclusive.union(lines)
-		}
-		if t.isBundle {
-			bundled = bundled.union(lines)
+	// Boots have an exclusive 50 %. A code that combines gets only the scarf, and counts only the scarf for its minimum.
+	for i, p := range promotions {
+		for _, t := range p.parts {
+			if !t.competes() {
+				lines, amount := d.takenBy(t, taken.exclusive)
+				claims[i].take(t, lines, amount)
+			}
 		}
 	}
 	return claims
@@ -200,11 +233,7 @@ func (d *draft) takenBy(t *part, taken lineSet) (lineSet, int64) {
 		return t.lines, t.rate.numerator
 	}
 
-	free := t.of.lowered().without(taken)
-	if t.isShipping {
-		free = t.of.shipping.without(taken)
-	}
-
+	free := t.lines.without(taken)
 	if free.isEmpty() {
 		return lineSet{}, 0
 	}
@@ -217,7 +246,7 @@ func (d *draft) takenBy(t *part, taken lineSet) (lineSet, int64) {
 func (d *draft) restOf(t *part, free lineSet) rest {
 	var r reduction
 	if t.isShipping {
-		r = offShipping(t.of, free, d.own.open)
+		r = d.offShipping(t.of, free, d.own.open)
 	} else {
 		r = d.offGoods(t.of, free, d.own.open)
 	}

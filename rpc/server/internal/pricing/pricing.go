@@ -13,7 +13,8 @@
 //
 // A promotion is a coupon or an automatic campaign. The promotions of a cart are chosen in four steps:
 //
-//  1. The shop's own discounts make the cart a draft, in which each promotion selects its lines (promotion.go).
+//  1. The shop's own discounts and the free gifts make the cart a draft (draft.go, gifts.go). Each promotion selects its
+//     lines there (promotion.go), and one that picks only some units of a line cuts it in two (cuts.go).
 //  2. A plan hands out the lines among the promotions that compete for them (plan.go).
 //  3. The promotions of a plan apply in turn, each to what the earlier ones have left (stack.go).
 //  4. Of a few plans for each promotion, the one with the lowest total wins (choice.go).
@@ -71,15 +72,17 @@ func newMessages[M any](n int) []*M {
 
 // Price prices the cart without the benefits that are refused.
 func (c *Cart) Price() *Priced {
-	p := &Priced{Hold: c.emptyHold(), draft: c.currentDraft(), prices: newMessages[cofferv1.CartLinePrice](len(c.lines))}
+	p := &Priced{Hold: c.emptyHold(), prices: newMessages[cofferv1.CartLinePrice](len(c.lines))}
 	for i, l := range c.lines {
 		p.prices[i].LineId = l.GetLineId()
 	}
 	p.applied, p.Hold.Benefits = make([]*Benefit, 0, len(c.benefits)), make([]*cofferv1.CartBenefit, 0, len(c.benefits))
 
-	p.stack, p.crowdedOut = p.draft.chooseWithinRoom()
+	chosen, crowdedOut := c.currentDraft().chooseWithinRoom()
+	p.draft, p.stack, p.crowdedOut = chosen.draft, chosen.stack, crowdedOut
 	for i := range p.stack.layers {
-		p.addDiscount(&p.stack.layers[i])
+		whole := p.draft.onCart(&p.stack.layers[i])
+		p.addDiscount(&whole)
 	}
 
 	p.addLines()
@@ -128,7 +131,7 @@ func (p *Priced) addDiscount(d *layer) {
 	}
 
 	held := d.message(d.amount())
-	held.Quote = &cofferv1.Quote{Lines: quoted[:n]}
+	held.Quote = &cofferv1.Quote{Lines: quoted[:n], Funders: d.terms.GetFunders()}
 	p.Hold.Benefits = append(p.Hold.Benefits, held)
 	p.applied = append(p.applied, d.Benefit)
 }

@@ -33,9 +33,21 @@ func (c *Cart) selectionOf(terms *cofferv1.Discount) (s selection) {
 		s.goods = s.goods.within(c.taggedAny(terms.GetOnly()))
 	}
 	if terms.GetFreeShipping() {
-		s.shipping = c.index().shipping.without(excluded)
+		s.shipping = c.shippingFor(terms.GetOnly()).without(excluded)
 	}
 	return s
+}
+
+// shippingFor returns the parcels that have one of the tags, or all if none has. A seller's free shipping pays for the
+// seller's own parcel of 4.00, and not for another's of 7.00, even if the own one costs nothing.
+func (c *Cart) shippingFor(only []string) lineSet {
+	tagged := c.taggedAny(only)
+	for line := range tagged.without(c.index().goods).all() {
+		if c.lines[line].GetShipping() {
+			return c.index().shipping.within(tagged)
+		}
+	}
+	return c.index().shipping
 }
 
 // mismatch says why the cart's tags rule out a discount with these lines, or returns "".
@@ -59,58 +71,105 @@ type promotion struct {
 	*Benefit
 	selection
 	tiers []*cofferv1.DiscountTier
-	// price is that of the selected goods. The shop's own 12.50 leave 87.50 of 100.00, which is below a minimum of 90.00.
-	// Other promotions do not count.
-	price int64
+	// whole is what the selected goods come to. The shop's own 12.50 leave 87.50 of 100.00, which is below a minimum of
+	// 90.00. Other promotions do not count, except for free gifts.
+	whole extent
+	// lowered has the goods of which the promotion may take something off.
+	lowered lineSet
+	// giftUnits counts the units that a gift has picked. given is what the draft has taken off them, if the gift is free.
+	giftUnits, given int64
 	// parts has what the promotion would take and give if it were alone.
 	parts []*part
-	// isAdmitted is as in [Cart.Admits].
-	isAdmitted bool
+	// isAdmitted is as in [Cart.Admits], and sitsOut as in [draft.leavesOut].
+	isAdmitted, sitsOut bool
 }
 
-func (d *draft) promotionOf(b *Benefit) *promotion {
-	p := &promotion{Benefit: b, selection: d.selectionOf(b.terms), tiers: discount.Tiers(b.terms)}
-	p.price = sumOf(p.goods, d.own.open)
+// extent is what some goods come to, for a minimum.
+type extent struct{ price, units int64 }
 
-	p.isAdmitted = d.mismatch(b.terms, p.selection) == ""
-	if p.isAdmitted && p.price >= b.terms.GetMinimumMinor() {
-		p.parts = d.partsOf(p)
+// extentOf counts the units only for a promotion that needs them.
+func (d *draft) extentOf(p *promotion, lines lineSet, open []int64) extent {
+	e := extent{price: sumOf(lines, open)}
+	if p.isGift() || p.tiers[len(p.tiers)-1].GetMinimumUnits() > 0 {
+		e.units = d.paidUnits(lines, open)
 	}
-	return p
+	return e
 }
 
-// fits reports whether the promotion would apply if it were alone.
+func (e extent) reaches(tier *cofferv1.DiscountTier) bool {
+	return e.price >= tier.GetMinimumMinor() && e.units >= tier.GetMinimumUnits()
+}
+
+// pickUnits decides which goods a promotion may lower, once the gifts have picked theirs.
+func (d *draft) pickUnits(p *promotion) {
+	p.whole = d.extentOf(p, p.goods, d.own.open)
+	p.isAdmitted = d.mismatch(p.terms, p.selection) == ""
+	if p.isGift() {
+		return
+	}
+
+	p.lowered = p.goods.without(d.closedTo(p, false))
+	if discount.HasUnitPrice(p.terms) {
+		p.lowered = d.dearerThan(p.terms.GetPriceMinor(), p.lowered)
+	}
+	if most := p.terms.GetMaxUnits(); most > 0 && p.isEarned() {
+		p.lowered = d.separate(d.cheapestUnits(p.lowered, most))
+	}
+}
+
+// closedTo returns the lines that the goods or the shipping of a promotion can get in no plan.
+func (d *draft) closedTo(p *promotion, isShipping bool) lineSet {
+	m := mannerOf(p.terms, isShipping)
+	return d.taken.from(m).union(d.undiscounted.from(p.Benefit, m))
+}
+
+// isEarned reports whether a cart has the tags and the minimums of the promotion.
+func (p *promotion) isEarned() bool { return p.isAdmitted && p.whole.reaches(p.tiers[0]) }
+
+// fits reports whether the promotion would add to the draft if it were alone.
 func (p *promotion) fits() bool { return len(p.parts) > 0 }
 
 func (p *promotion) isGift() bool { return discount.IsGift(p.terms) }
 
-// lowered returns the goods of which the promotion may take something off.
-func (p *promotion) lowered() lineSet {
-	if p.isGift() {
-		return p.gifts
-	}
-	return p.goods
+// countsAll reports whether the minimums count all selected goods, whichever of them the promotion lowers.
+func (p *promotion) countsAll() bool {
+	picks := p.isGift() || p.terms.GetMaxUnits() > 0 || discount.HasUnitPrice(p.terms)
+	return picks || !discount.LowersGoods(p.terms)
 }
 
-// tierAt returns the highest tier that a price reaches, or nil.
-func (p *promotion) tierAt(price int64) (reached *cofferv1.DiscountTier) {
+// counted returns the goods that count for the minimums of a promotion that gets some lines.
+//
+// A sale has taken shoes of 150.00, so only the coat of 100.00 counts for "30.00 off from 200.00". The shoes still earn a
+// gift from 75.00, because the gift does not lower them.
+func (p *promotion) counted(lines lineSet) lineSet {
+	if p.countsAll() {
+		return p.goods
+	}
+	return lines
+}
+
+// tierAt returns the highest tier that some goods reach, or nil.
+func (p *promotion) tierAt(goods extent) (reached *cofferv1.DiscountTier) {
 	for _, tier := range p.tiers {
-		if price >= tier.GetMinimumMinor() {
+		if goods.reaches(tier) {
 			reached = tier
 		}
 	}
 	return reached
 }
 
-// tierOn returns the tier that a promotion reaches if it gets some lines, or nil.
+// tierOn returns the tier that the counted goods reach, or nil. open is what the earlier discounts have left.
 //
-// A sale has taken shoes of 150.00, so only the coat of 100.00 counts for "30.00 off from 200.00". The shoes still earn a
-// gift from 75.00, because the gift does not lower them.
-func (d *draft) tierOn(p *promotion, lines lineSet) *cofferv1.DiscountTier {
-	if p.isGift() || lines == p.goods {
-		return p.tierAt(p.price)
+// A sale of 10 % leaves 49.50 of a coat of 55.00. The coat reaches a minimum of 50.00, unless that is after discounts.
+func (d *draft) tierOn(p *promotion, counted lineSet, open []int64) *cofferv1.DiscountTier {
+	switch {
+	case p.terms.GetAfterDiscounts():
+		return p.tierAt(d.extentOf(p, counted, open))
+	case counted == p.goods:
+		return p.tierAt(p.whole)
+	default:
+		return p.tierAt(d.extentOf(p, counted, d.own.open))
 	}
-	return p.tierAt(sumOf(lines, d.own.open))
 }
 
 // reduction is an amount that is yet to be divided over its lines.
@@ -120,6 +179,7 @@ type reduction struct {
 	lines lineSet
 	// weights has a weight for each of the lines, or is nil if that is what is open of each. Their sum is at least the amount.
 	weights []int64
+	tier    *cofferv1.DiscountTier
 }
 
 // shares takes the same amounts as open that the reduction was computed from.
@@ -136,7 +196,7 @@ func (d *draft) offGoods(p *promotion, lines lineSet, open []int64) reduction {
 		return reduction{}
 	}
 
-	tier := d.tierOn(p, lines)
+	tier := d.tierOn(p, p.counted(lines), open)
 	if tier == nil {
 		return reduction{}
 	}
@@ -144,12 +204,17 @@ func (d *draft) offGoods(p *promotion, lines lineSet, open []int64) reduction {
 	// A bundle without a percentage gives its units away.
 	percent := cmp.Or(tier.GetPercent(), 100)
 
-	r := reduction{lines: lines}
+	r := reduction{lines: lines, tier: tier}
 	switch {
 	case p.isGift():
-		gifts := d.cheapestUnits(lines, d.giftsEarned(p))
-		r.lines, r.weights = gifts.lines, gifts.amounts
-		r.amount = percentOf(gifts.total(), percent)
+		r.amount = p.offGifts(sumOf(lines, open))
+
+	case discount.HasUnitPrice(p.terms):
+		r.weights = d.downToPrice(p.terms.GetPriceMinor(), lines)
+		r.amount = sum(r.weights)
+
+	case discount.HasPrice(p.terms):
+		r.amount = d.offGroups(int64(p.terms.GetBuy()), p.terms.GetPriceMinor(), lines)
 
 	case discount.IsBundle(p.terms):
 		r.amount = percentOf(d.cheapestUnits(lines, d.unitsEarned(p, lines)).total(), percent)
@@ -173,7 +238,10 @@ func (d *draft) offGoods(p *promotion, lines lineSet, open []int64) reduction {
 }
 
 // offShipping is like offGoods for lines of shipping.
-func offShipping(p *promotion, lines lineSet, open []int64) reduction {
+func (d *draft) offShipping(p *promotion, lines lineSet, open []int64) reduction {
+	if lines.isEmpty() || d.tierOn(p, p.goods, open) == nil {
+		return reduction{}
+	}
 	price := sumOf(lines, open)
 
 	// 20 % up to 15.00 with free shipping takes 15.00 off goods of 100.00, and all of the 5.00 for shipping.

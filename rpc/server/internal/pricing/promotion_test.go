@@ -114,9 +114,9 @@ func TestOnePromotion(t *testing.T) {
 
 		{"a gift does not reach its own minimum", withMug(70), &terms{Get: 1, GiftTags: mugs, MinimumMinor: 75}, []int64{0, 0}, "BELOW_MINIMUM 75"},
 		{"a gift needs goods that cost something", withMug(0), &terms{Get: 1, GiftTags: mugs}, []int64{0, 0}, "NOT_APPLICABLE"},
-		{"a gift is given once", withMug(80), &terms{Get: 1, GiftTags: mugs}, []int64{8, 2}, ""},
+		{"a gift is given once", withMug(80), &terms{Get: 1, GiftTags: mugs}, []int64{0, 10}, ""},
 		{"too few units for a gift", withMug(80), &terms{Buy: 2, Get: 1, GiftTags: mugs}, []int64{0, 0}, "NOT_APPLICABLE"},
-		{"no more gifts than the cart has", withMug(80), &terms{Get: 5, GiftTags: mugs}, []int64{16, 4}, ""},
+		{"no more gifts than the cart has", withMug(80), &terms{Get: 5, GiftTags: mugs}, []int64{0, 20}, ""},
 		{"a gift that is excluded", withMug(80), &terms{Get: 1, GiftTags: mugs, Except: []string{"china"}}, []int64{0, 0}, "NOT_APPLICABLE"},
 
 		{"a billion units", lines{units(goods("a", maxPrice), ledger.MaxQuantity)}, &terms{Buy: 1, Get: 1}, []int64{maxPrice / 2}, ""},
@@ -202,13 +202,13 @@ func TestLowestTotalCountsTax(t *testing.T) {
 	expect(t, "the held benefits", held(p), "coupon:A 100")
 }
 
-func TestGiftThatWouldRaiseTheTaxIsLeftOut(t *testing.T) {
+func TestFreeGiftHasNoTax(t *testing.T) {
 	p := sale{
 		lines:      lines{goods("shoes", 900), tagged(taxed(goods("mug", 100), 50), "mug")},
 		promotions: []promo{{"A", &terms{Percent: 100, Only: mugs}}, {"G", &terms{Get: 1, GiftTags: mugs, Combines: true, Automatic: true}}},
 	}.cart(t).Price()
 
-	expect(t, "the held benefits", held(p), "coupon:A 100")
+	expect(t, "the held benefits", held(p), "discount:G 100")
 	expect(t, "the amount due", dueOf(p), 900)
 }
 
@@ -282,6 +282,9 @@ func forAnySale(t *testing.T, property func(*rapid.T, sale)) {
 		for range 5 {
 			b := drawBasket(t)
 			s := sale{lines: b.lines, own: b.own[:min(len(b.own), 1)], tags: someTags.Draw(t, "the cart's tags")}
+			for _, d := range s.own {
+				d.Exclusive = sometimes(t, "is exclusive")
+			}
 			for _, l := range s.lines {
 				l.Tags = someTags.Draw(t, "tags")
 			}
@@ -302,22 +305,30 @@ func TestAnyLineHasOneDiscountThatDoesNotCombine(t *testing.T) {
 	forAnySale(t, func(t *rapid.T, s sale) {
 		p := s.cart(t).Price()
 
-		exclusive, bundles, codes := map[int]int{}, map[int]int{}, 0
-		for _, l := range p.stack.layers[len(p.draft.own.layers):] {
-			lowered := l.goods.lines
-			if discount.IsGift(l.terms) { // the goods that have earned a gift keep their other discounts
-				lowered = lowered.within(p.draft.taggedAny(l.terms.GetGiftTags()))
+		all, sole, bundles, isExclusive, codes := map[int]int{}, map[int]int{}, map[int]int{}, map[int]bool{}, 0
+		for _, l := range p.stack.layers {
+			if l.terms == nil { // the shop's own discount
+				for line := range p.draft.own.open {
+					isExclusive[line] = l.exclusive && l.goods.lines.has(p.draft.originOf(line))
+					if isExclusive[line] {
+						all[line]++
+					}
+				}
+				continue
 			}
 
-			for line := range lowered.union(l.shipping.lines).all() {
+			for line := range l.goods.lines.union(l.shipping.lines).all() {
+				all[line]++
 				if !l.terms.GetCombines() {
-					exclusive[line]++
+					sole[line]++
 				}
-				if discount.IsBundle(l.terms) && isGoods(s.lines[line]) {
+				if discount.IsBundle(l.terms) && l.goods.lines.has(line) {
 					bundles[line]++
 				}
-				if exclusive[line] > 1 || bundles[line] > 1 {
-					t.Fatalf("line %d has %d discounts that do not combine and %d bundles, of %s", line, exclusive[line], bundles[line], held(p))
+				isExclusive[line] = isExclusive[line] || l.terms.GetExclusive()
+
+				if sole[line] > 1 || bundles[line] > 1 || isExclusive[line] && all[line] > 1 {
+					t.Fatalf("line %d has %d discounts, of which %d do not combine and %d are bundles, in %s", line, all[line], sole[line], bundles[line], held(p))
 				}
 			}
 
@@ -349,24 +360,32 @@ func everyPlan(d *draft) stack {
 			promotions = without(promotions, unable.Benefit)
 			s, unable = d.apply(d.makePlan(oncePerCampaign(promotions), order{parts: parts}))
 		}
-		if d.savedBy(s) > d.savedBy(best) {
+		if d.costOf(s.open) < d.costOf(best.open) {
 			best = s
 		}
 	}
 
-	fitting := filter(d.promotions, (*promotion).fits)
-	codes := filter(fitting, (*promotion).isExclusiveCode)
+	fitting := filter(d.promotions, func(p *promotion) bool { return p.fits() && !p.sitsOut })
+	codes := filter(fitting, (*promotion).isSoleCode)
 	slices.SortFunc(codes, func(a, b *promotion) int { return strings.Compare(a.budget, b.budget) })
 
-	try(filter(fitting, func(p *promotion) bool { return !p.isExclusiveCode() }), nil)
-	for _, code := range slices.Concat([]*promotion{nil}, codes) {
-		promotions := filter(fitting, func(p *promotion) bool { return p == code || !p.isExclusiveCode() })
+	tryOrders := func(promotions []*promotion) {
 		parts := competingParts(promotions)
 
 		try(promotions, parts)
 		for _, t := range parts {
 			front, back := filter(parts, func(o *part) bool { return o.of == t.of }), filter(parts, func(o *part) bool { return o.of != t.of })
 			try(promotions, slices.Concat(front, back))
+		}
+	}
+
+	try(filter(fitting, func(p *promotion) bool { return !p.isSoleCode() }), nil)
+	for _, code := range slices.Concat([]*promotion{nil}, codes) {
+		promotions := filter(fitting, func(p *promotion) bool { return p == code || !p.isSoleCode() })
+		tryOrders(promotions)
+
+		if slices.ContainsFunc(promotions, func(p *promotion) bool { return p.terms.GetCombines() }) {
+			tryOrders(filter(promotions, func(p *promotion) bool { return !p.automatic || !p.terms.GetExclusive() }))
 		}
 	}
 	for _, p := range fitting {
@@ -395,12 +414,17 @@ func dueOf(p *Priced) int64 { return p.Hold.GetTotalMinor() - sum(lineDiscounts(
 
 func TestNoCartCostsMoreThanWithItsBestSingleDiscount(t *testing.T) {
 	forAnySale(t, func(t *rapid.T, s sale) {
+		// A gift is given even where paying for it would be cheaper, and keeps its units from other gifts.
+		s.promotions = filter(s.promotions, func(p promo) bool { return !discount.IsGift(p.terms) })
 		p := s.cart(t).Price()
+
+		// Each cut may round a unit down, and move a share to a line with another tax.
+		rounding := 4 * int64(len(p.draft.cuts.origins))
 
 		for _, single := range s.promotions {
 			alone := s
 			alone.promotions = []promo{single}
-			if due := dueOf(alone.cart(t).Price()); due < dueOf(p) {
+			if due := dueOf(alone.cart(t).Price()); due < dueOf(p)-rounding {
 				t.Fatalf("the cart costs %d with %s, and %d with only %s", dueOf(p), held(p), due, single.campaign)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
 var messages = map[cofferv1.RefusalReason]string{
@@ -140,19 +141,55 @@ func (p *Priced) whyRefused(b *Benefit) (_ cofferv1.RefusalReason, why string) {
 // whyLeftOut says why a promotion that nothing has rejected does not apply.
 func (p *Priced) whyLeftOut(promo *promotion) (_ cofferv1.RefusalReason, why string) {
 	b := promo.Benefit
-	mismatch, minimum := p.draft.mismatch(b.terms, promo.selection), b.terms.GetMinimumMinor()
+	counted := p.countedFor(promo)
 
-	switch {
-	case promo.fits():
-		return cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, p.whyDisplaced(promo)
+	switch mismatch := p.draft.mismatch(b.terms, promo.selection); {
 	case mismatch != "":
 		return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, mismatch
-	case promo.price < minimum:
-		return cofferv1.RefusalReason_REFUSAL_REASON_BELOW_MINIMUM, "the goods that it is for cost less than " + money.Text(minimum, p.Hold.GetCurrency())
+	case !counted.reaches(promo.tiers[0]):
+		return cofferv1.RefusalReason_REFUSAL_REASON_BELOW_MINIMUM, p.whyBelowMinimum(promo, counted)
+	case promo.fits(), p.draft.isKeptOff(promo):
+		return cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, p.whyDisplaced(promo)
 	case p.draft.lacksLine(promo) && promo.isGift():
 		return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, "the cart lacks the gift, which needs the tag " + strings.Join(b.terms.GetGiftTags(), " or ")
 	}
 	return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, "the cart has nothing that it could lower"
+}
+
+// countedFor returns what counts for the minimums of a promotion that is left out. Beside boots with an exclusive discount,
+// a code that combines counts only the scarf. Without the scarf, no larger minimum is its reason, but the boots' discount.
+func (p *Priced) countedFor(promo *promotion) extent {
+	lines := promo.counted(promo.lowered)
+	if promo.terms.GetCombines() && !discount.IsBundle(promo.terms) {
+		lines = p.untaken(promo)
+	}
+	if lines.isEmpty() {
+		lines = promo.goods
+	}
+	return p.extentBeside(promo, lines)
+}
+
+func (p *Priced) whyBelowMinimum(promo *promotion, counted extent) (why string) {
+	why = "the goods that it is for cost less than " + money.Text(promo.terms.GetMinimumMinor(), p.Hold.GetCurrency())
+	if counted.price >= promo.terms.GetMinimumMinor() {
+		why = "the goods that it is for have fewer than " + discount.Units(promo.terms.GetMinimumUnits())
+	}
+
+	if promo.terms.GetAfterDiscounts() {
+		why += " after other discounts"
+	}
+	return why
+}
+
+// isKeptOff reports whether the draft keeps a promotion from what it would lower. The shop's own discount may be exclusive,
+// and a gift may have lost its units to another gift, or its turn to another code.
+func (d *draft) isKeptOff(p *promotion) bool {
+	if !p.isGift() {
+		return discount.LowersGoods(p.terms) && p.goods.overlaps(d.closedTo(p, false))
+	}
+
+	hasUnits := sumOf(p.gifts, d.own.open) > 0 || p.gifts.overlaps(d.freed)
+	return hasUnits && p.giftsEarned(p.whole) > 0
 }
 
 // whyDisplaced names a promotion that applies instead of one that would apply alone.
@@ -162,9 +199,14 @@ func (p *Priced) whyDisplaced(loser *promotion) string {
 	for _, l := range p.stack.layers {
 		switch winner := l.claim.by; {
 		case winner == nil:
+			if l.exclusive && l.goods.lines.overlaps(loser.goods.union(loser.gifts)) {
+				why = "the shop's own discount from campaign " + l.budget + " is exclusive"
+			}
 		case winner.budget == loser.budget:
 			return "the cart has a discount of that campaign already"
-		case winner.isExclusiveCode() && loser.isExclusiveCode(), slices.ContainsFunc(loser.parts, l.claim.excludes):
+		case winner.isGift() && l.claim.goods.overlaps(loser.gifts):
+			why = "its gift has the discount of campaign " + winner.budget
+		case winner.isSoleCode() && loser.isSoleCode(), slices.ContainsFunc(loser.parts, l.claim.excludes):
 			why = "it does not combine with the discount of campaign " + winner.budget
 		}
 	}

@@ -5,24 +5,27 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
 // This file keeps a cart small enough for its order. A launch by marketing must not break a checkout that has worked.
 
-// chooseWithinRoom is like choose, but leaves out the smallest automatic discount for as long as the cart is too large. It
+// chooseWithinRoom is like chooseAmongAll, but leaves out the smallest automatic discount for as long as the cart is too large. It
 // returns those campaigns too.
 //
 // A cart has 16 sales of 1.00 each. A gift card of 5.00 is its 17th benefit, and lowers the amount due by 4.00.
-func (d *draft) chooseWithinRoom() (s stack, crowdedOut []*Benefit) {
-	promotions := d.promotions
-	for s = d.chooseAmongAll(); ; s = d.choose(promotions) {
-		surplus := d.surplusOf(s)
+func (d *draft) chooseWithinRoom() (o outcome, crowdedOut []*Benefit) {
+	for o = d.chooseAmongAll(); ; o = d.chooseWithout(crowdedOut) {
+		surplus := o.draft.surplusOf(o.stack)
 		if len(surplus) == 0 {
-			return s, crowdedOut
+			return o, crowdedOut
 		}
 
+		// A gift that is paid for after all counts towards minimums again.
 		crowdedOut = append(crowdedOut, surplus...)
-		promotions = filter(promotions, func(p *promotion) bool { return !slices.Contains(surplus, p.Benefit) })
+		if slices.ContainsFunc(surplus, func(b *Benefit) bool { return discount.IsGift(b.terms) }) {
+			d = d.newDraft(variant{earlier: d, crowdedOut: crowdedOut})
+		}
 	}
 }
 
@@ -50,7 +53,7 @@ func (d *draft) surplusOf(s stack) (surplus []*Benefit) {
 
 		surplus = append(surplus, smallest)
 		i := slices.IndexFunc(s.layers, func(l layer) bool { return l.Benefit == smallest })
-		if s.layers[i].claim.by.competes() {
+		if by := s.layers[i].claim.by; by.competes() || by.isGift() {
 			break
 		}
 		s.layers, sizes = slices.Delete(s.layers, i, i+1), slices.Delete(sizes, i, i+1)
@@ -72,8 +75,12 @@ func (s *stack) smallestAutomatic() (smallest *Benefit) {
 }
 
 func (d *draft) quoteBytes(l *layer) (size int) {
-	for line := range l.shares() {
+	whole := d.onCart(l)
+	for line := range whole.shares() {
 		size += ledger.QuoteLineBytes(d.lines[line].GetLineId())
+	}
+	for _, f := range l.terms.GetFunders() {
+		size += ledger.QuoteLineBytes(f.GetFunderId()) // a funder takes as much room as a line
 	}
 	return size
 }

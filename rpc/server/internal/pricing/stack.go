@@ -22,8 +22,9 @@ type layer struct {
 	*Benefit
 	// goods has all shares of the shop's own discount, also those of shipping.
 	goods, shipping shares
-	// claim is empty for the shop's own discount.
+	// claim is empty for the shop's own discount. tier is nil unless a promotion lowers goods.
 	claim claim
+	tier  *cofferv1.DiscountTier
 }
 
 func (l *layer) amount() int64 { return l.goods.total() + l.shipping.total() }
@@ -53,6 +54,13 @@ func (s *stack) add(l layer) {
 	s.lower(l.shipping)
 }
 
+// addShipping completes the layer of a free gift that comes with free shipping, because one hold pays for both.
+func (s *stack) addShipping(c claim, shipping shares) {
+	gift := s.layerOf(c.by.Benefit)
+	gift.shipping, gift.claim.shipping = shipping, c.shipping
+	s.lower(shipping)
+}
+
 func (s *stack) lower(by shares) {
 	for line, amount := range by.all() {
 		s.open[line] -= amount
@@ -69,7 +77,7 @@ func (s *stack) layerOf(b *Benefit) *layer {
 	return nil
 }
 
-// apply adds the promotions of a plan to the shop's own discounts. If one cannot pay, it returns that one instead.
+// apply adds the promotions of a plan to the draft's own discounts. If one cannot pay, it returns that one instead.
 //
 // One that has taken lines is returned first, because the others may be able to pay what the next plan asks of them.
 func (d *draft) apply(claims plan) (s stack, unable *promotion) {
@@ -80,20 +88,21 @@ func (d *draft) apply(claims plan) (s stack, unable *promotion) {
 			continue
 		}
 
-		goods, shipping := d.offGoods(c.by, c.goods, s.open), offShipping(c.by, c.shipping, s.open)
+		goods, shipping := d.offGoods(c.by, c.goods, s.open), d.offShipping(c.by, c.shipping, s.open)
 		amount := goods.amount + shipping.amount
+		isAfforded := amount > 0 && c.by.affords(c.by.given+amount)
 
 		switch {
-		case c.by.affords(amount):
-			s.add(layer{c.by.Benefit, goods.shares(s.open), shipping.shares(s.open), c})
+		case isAfforded && c.by.given > 0:
+			s.addShipping(c, shipping.shares(s.open))
+		case isAfforded:
+			s.add(layer{c.by.Benefit, goods.shares(s.open), shipping.shares(s.open), c, goods.tier})
 		case c.by.competes():
 			return stack{}, c.by
 		case amount > 0: // another code of its campaign may still be able to
 			unable = cmp.Or(unable, c.by)
 		}
 	}
-
-	s.divideGifts()
 	return s, unable
 }
 
@@ -103,34 +112,15 @@ func (b *Benefit) affords(amount int64) bool {
 	return amount > 0 && (b.ceiling == 0 || amount < b.ceiling)
 }
 
-// divideGifts moves the discount of each gift to the goods that have earned it too, so that keeping only the gift is not free.
-//
-// Shoes cost 64.00 after a sale, and earn a mug of 10.00. The 10.00 become 8.65 off the shoes and 1.35 off the mug. A return
-// of the shoes then refunds 55.35, and the mug has cost 8.65.
-func (s *stack) divideGifts() {
-	for i := range s.layers {
-		l := &s.layers[i]
-		if !discount.IsGift(l.terms) {
-			continue
-		}
-
-		for line, amount := range l.goods.all() {
-			s.open[line] += amount
-		}
-
-		l.goods = divideOver(l.goods.total(), l.claim.goods.union(l.claim.by.goods), s.open)
-		s.lower(l.goods)
-	}
-}
-
-// savedBy returns by how much the promotions of a stack lower the total, with tax.
-func (d *draft) savedBy(s stack) (saved int64) {
-	for i, before := range d.own.open {
-		if after := s.open[i]; after != before {
-			saved += before - after + d.taxOn(before, i) - d.taxOn(after, i)
+// costOf returns what the open amounts come to with tax. The tax is rounded on each whole line of the cart.
+func (d *draft) costOf(open []int64) (cost int64) {
+	for i, price := range d.openOfCart(open) {
+		cost += price
+		if d.taxRates[i] > 0 {
+			cost += d.taxOn(price, i)
 		}
 	}
-	return saved
+	return cost
 }
 
 // compareTurns orders promotions so that the order of typing changes neither the price nor the revision.
@@ -158,10 +148,19 @@ const (
 	percentTurn
 	amountTurn
 	shippingTurn
+	turns
 )
 
-// turnOf puts percentages before amounts: 10 % and 5.00 off 100.00 leave 85.00, and not 85.50.
+// turnOf puts the discounts last whose minimums count what the others have left.
 func turnOf(terms *cofferv1.Discount) turn {
+	if terms.GetAfterDiscounts() {
+		return turns + turnOfKind(terms)
+	}
+	return turnOfKind(terms)
+}
+
+// turnOfKind puts percentages before amounts: 10 % and 5.00 off 100.00 leave 85.00, and not 85.50.
+func turnOfKind(terms *cofferv1.Discount) turn {
 	switch {
 	case discount.IsBundle(terms):
 		return bundleTurn

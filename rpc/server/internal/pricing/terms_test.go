@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/coffer-ledger/coffer/internal/seeded"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
@@ -24,7 +25,7 @@ var (
 func drawTerms(t *rapid.T) *terms {
 	d := &terms{Combines: rapid.Bool().Draw(t, "combines"), Automatic: rapid.Bool().Draw(t, "automatic"), FreeShipping: sometimes(t, "ships")}
 
-	switch rapid.IntRange(0, 4).Draw(t, "kind") {
+	switch rapid.IntRange(0, 5).Draw(t, "kind") {
 	case 0:
 		d.Buy, d.Get = rapid.Uint32Range(0, 2).Draw(t, "buy"), rapid.Uint32Range(1, 3).Draw(t, "get")
 		d.GiftTags = rapid.SliceOfNDistinct(anyTag, 1, 2, rapid.ID).Draw(t, "gifts")
@@ -34,11 +35,28 @@ func drawTerms(t *rapid.T) *terms {
 		d.AmountMinor, d.PerUnit = amounts.Draw(t, "amount"), rapid.Bool().Draw(t, "is per unit")
 	case 3:
 		d.Percent = percents.Draw(t, "percent")
+	case 4:
+		d.Buy, d.PriceMinor = rapid.Uint32Range(0, 3).Draw(t, "buy"), amounts.Draw(t, "price")
 	default:
 		d.FreeShipping = true
 	}
 
-	if discount.IsBundle(d) && sometimes(t, "is not free") {
+	d.Exclusive = !d.GetCombines() && sometimes(t, "is exclusive")
+	d.AfterDiscounts = !discount.IsBundle(d) && sometimes(t, "is after discounts")
+	if sometimes(t, "has a minimum of units") {
+		d.MinimumUnits = rapid.Int64Range(1, 6).Draw(t, "minimum units")
+	}
+	if discount.LowersGoods(d) && sometimes(t, "has a maximum of units") {
+		d.MaxUnits = rapid.Int64Range(1, 3).Draw(t, "most units")
+		if !discount.IsGift(d) {
+			d.MaxUnits += int64(d.GetBuy() + d.GetGet())
+		}
+	}
+	if sometimes(t, "has funders") {
+		d.Funders = []*cofferv1.QuoteFunder{{FunderId: "brand", Weight: 7}, {FunderId: "shop", Weight: 3}}
+	}
+
+	if d.GetGet() > 0 && sometimes(t, "is not free") {
 		d.Percent = percents.Draw(t, "percent")
 	}
 	if (d.GetAmountMinor() == 0 || d.GetPerUnit()) && sometimes(t, "has a cap") {
@@ -58,7 +76,8 @@ func drawTerms(t *rapid.T) *terms {
 		canRise := last.GetAmountMinor() > 0 || last.GetPercent() > 0 && last.GetPercent() <= 50
 		if canRise && !discount.IsBundle(d) {
 			minimum := last.GetMinimumMinor() + amounts.Draw(t, "step")
-			d.Tiers = append(d.Tiers, &tier{MinimumMinor: minimum, Percent: 2 * last.GetPercent(), AmountMinor: 2 * last.GetAmountMinor()})
+			units := last.GetMinimumUnits() + rapid.Int64Range(0, 2).Draw(t, "further units")
+			d.Tiers = append(d.Tiers, &tier{MinimumMinor: minimum, MinimumUnits: units, Percent: 2 * last.GetPercent(), AmountMinor: 2 * last.GetAmountMinor()})
 		}
 	}
 	return d
@@ -74,37 +93,56 @@ type pile struct {
 	price int64
 	// units has the price of each unit that costs something.
 	units []*big.Rat
-	// prices and counts have the price and the quantity of each line.
-	prices, counts []int64
 }
 
 func (p *pile) add(price, quantity int64) {
 	p.lines++
 	p.price += price
-	p.prices, p.counts = append(p.prices, price), append(p.counts, quantity)
 	if price > 0 {
 		p.units = append(p.units, slices.Repeat([]*big.Rat{big.NewRat(price, quantity)}, int(quantity))...)
 	}
 }
 
-// cheapest returns the price of the n cheapest units, rounded down.
-func (p *pile) cheapest(n int) int64 {
-	slices.SortFunc(p.units, (*big.Rat).Cmp)
-	total := new(big.Rat)
-	for _, price := range p.units[:min(n, len(p.units))] {
-		total.Add(total, price)
+// cheapest returns the n cheapest units.
+func cheapest(units []*big.Rat, n int) []*big.Rat {
+	slices.SortFunc(units, (*big.Rat).Cmp)
+	return units[:min(n, len(units))]
+}
+
+func total(units []*big.Rat) *big.Rat {
+	sum := new(big.Rat)
+	for _, price := range units {
+		sum.Add(sum, price)
 	}
-	return floor(total)
+	return sum
+}
+
+// above returns by how much each full group of units exceeds a price. The dearest form the first group.
+func above(price int64, size int, units []*big.Rat) int64 {
+	units = slices.Clone(cheapest(units, len(units)))
+	slices.Reverse(units)
+
+	var excess []*big.Rat
+	for group := range slices.Chunk(units, size) {
+		if over := total(group); len(group) == size && over.Sub(over, big.NewRat(price, 1)).Sign() > 0 {
+			excess = append(excess, over)
+		}
+	}
+	return floor(total(excess))
 }
 
 // sortLines divides the lines that a discount may lower. open is what the shop's own discounts leave of each.
 func sortLines(d *terms, all lines, open []int64) (goods, gifts, shipping pile) {
+	isAnyParcelSelected := slices.ContainsFunc(all, func(l *line) bool { return l.GetShipping() && hasAny(l.GetTags(), d.GetOnly()) })
+
 	for i, l := range all {
 		quantity := max(1, l.GetQuantity())
 		switch {
 		case l.GetNoDiscount(), l.GetGiftCard(), hasAny(l.GetTags(), d.GetExcept()):
 		case l.GetShipping():
-			shipping.add(open[i], quantity)
+			if !isAnyParcelSelected || hasAny(l.GetTags(), d.GetOnly()) {
+				shipping.add(open[i], quantity)
+			}
 		case hasAny(l.GetTags(), d.GetGiftTags()):
 			gifts.add(open[i], quantity)
 		case len(d.GetOnly()) == 0, hasAny(l.GetTags(), d.GetOnly()):
@@ -115,33 +153,43 @@ func sortLines(d *terms, all lines, open []int64) (goods, gifts, shipping pile) 
 }
 
 // worthOnGoods returns what a discount takes off the goods and the gifts, before its cap.
-func worthOnGoods(d *terms, goods, gifts pile) (off int64) {
+func worthOnGoods(d *terms, goods, gifts pile) int64 {
+	buy, get, bought := int(d.GetBuy()), int(d.GetGet()), len(goods.units)
+
 	percent, amount := d.GetPercent(), d.GetAmountMinor()
 	for _, step := range d.GetTiers() {
-		if goods.price >= step.GetMinimumMinor() {
+		if goods.price >= step.GetMinimumMinor() && int64(bought) >= step.GetMinimumUnits() {
 			percent, amount = step.GetPercent(), step.GetAmountMinor()
 		}
 	}
 
-	buy, get, bought := int(d.GetBuy()), int(d.GetGet()), len(goods.units)
-	ofUnits := func(price int64) int64 { return floor(exactPart(price, cmp.Or(percent, 100))) }
+	isGift, units := len(d.GetGiftTags()) > 0, goods.units
+	switch {
+	case isGift:
+		units = gifts.units
+	case d.GetPriceMinor() > 0 && buy <= 1:
+		units = slices.DeleteFunc(units, func(unit *big.Rat) bool { return unit.Cmp(big.NewRat(d.GetPriceMinor(), 1)) <= 0 })
+	}
+	units = cheapest(units, cmp.Or(int(d.GetMaxUnits()), len(units)))
 
-	switch isGift := len(d.GetGiftTags()) > 0; {
+	price := floor(total(units))
+	ofCheapest := func(n int) int64 { return floor(exactPart(floor(total(cheapest(units, n))), cmp.Or(percent, 100))) }
+
+	switch {
 	case isGift && bought == 0:
 		return 0
 	case isGift && buy == 0:
-		return ofUnits(gifts.cheapest(get))
+		return ofCheapest(get)
 	case isGift:
-		return ofUnits(gifts.cheapest(bought / buy * get))
+		return ofCheapest(bought / buy * get)
 	case get > 0:
-		return ofUnits(goods.cheapest(bought / (buy + get) * get))
+		return ofCheapest(len(units) / (buy + get) * get)
+	case d.GetPriceMinor() > 0:
+		return above(d.GetPriceMinor(), max(1, buy), units)
 	case d.GetPerUnit():
-		for i, price := range goods.prices {
-			off += min(price, amount*goods.counts[i])
-		}
-		return off
+		return price - above(amount, 1, units)
 	default:
-		return floor(exactPart(goods.price, percent)) + min(amount, goods.price)
+		return floor(exactPart(price, percent)) + min(amount, price)
 	}
 }
 
@@ -151,12 +199,12 @@ func worthAlone(d *terms, s sale, open []int64) int64 {
 
 	lacksTag := slices.ContainsFunc(d.GetRequires(), func(tag string) bool { return !slices.Contains(s.tags, tag) })
 	lacksGoods := len(d.GetOnly()) > 0 && goods.lines == 0
-	if lacksTag || lacksGoods || goods.price < d.GetMinimumMinor() {
+	if lacksTag || lacksGoods || goods.price < d.GetMinimumMinor() || int64(len(goods.units)) < d.GetMinimumUnits() {
 		return 0
 	}
 
 	upToCap := func(amount int64) int64 { return min(amount, cmp.Or(d.GetCapMinor(), amount)) }
-	onlyShips := d.GetPercent() == 0 && d.GetAmountMinor() == 0 && d.GetGet() == 0
+	onlyShips := d.GetPercent() == 0 && d.GetAmountMinor() == 0 && d.GetGet() == 0 && d.GetPriceMinor() == 0
 
 	switch {
 	case onlyShips:
@@ -168,7 +216,7 @@ func worthAlone(d *terms, s sale, open []int64) int64 {
 	}
 }
 
-// drawShelf returns a cart in which most lines take discounts. It has no tax, which could make a gift not worth taking.
+// drawShelf returns a cart in which most lines take discounts. It has no tax.
 func drawShelf(t *rapid.T) sale {
 	s := sale{tags: someTags.Draw(t, "the cart's tags")}
 	for _, id := range []string{"k", "l", "m", "n", "o", "p"}[:rapid.IntRange(2, 6).Draw(t, "lines")] {
@@ -202,7 +250,14 @@ func TestAnyPromotionGivesWhatItsTermsSay(t *testing.T) {
 			s.promotions = []promo{{"A", d}}
 
 			got := sum(lineDiscounts(s.cart(t).Price())) - byShop
-			if want := worthAlone(d, s, open); got != want {
+			want := worthAlone(d, s, open)
+
+			// Groups and cuts round the units of each line down.
+			var rounding int64
+			if d.GetPriceMinor() > 0 || d.GetMaxUnits() > 0 && !discount.IsGift(d) {
+				rounding = 2 * int64(len(s.lines))
+			}
+			if got < want-rounding || got > want+rounding {
 				t.Fatalf("{%v} takes %d off, want %d, of %v with the tags %v and %v", d, got, want, s.lines, s.tags, s.own)
 			}
 		}
