@@ -57,9 +57,15 @@ export class Checkout {
       return undefined;
     }
     // Vendure made its checks before the lock. Another request may have placed the order or taken a gift card off.
-    if (summaryOf(order) !== summaryOf(before)) {
+    // To cancel an order, Vendure 3.9 passes a copy whose lines are cancelled already, so the totals differ.
+    const total = to === "Cancelled" ? order.totalWithTax : before.totalWithTax;
+    if (summaryOf(order) !== summaryOf(before, total)) {
       return "ORDER_CHANGED";
     }
+    if (cancelsPurchase(order, to)) {
+      return undefined;
+    }
+
     try {
       if (releases) {
         await this.release(ctx, order, to);
@@ -77,6 +83,18 @@ export class Checkout {
         await this.drop(ctx, order, rejectedKeys(error));
       }
       return reason;
+    }
+  }
+
+  /** Runs after a transition. Only now has Vendure saved the lines of a cancelled order. An error rolls the cancellation back. */
+  async transitioned(ctx: RequestContext, after: Order, to: OrderState): Promise<void> {
+    if (!cancelsPurchase(after, to)) {
+      return;
+    }
+
+    const order = await this.lock(ctx, after.id);
+    if (usesCoffer(order)) {
+      await this.release(ctx, order, to);
     }
   }
 
@@ -198,15 +216,19 @@ export class Checkout {
   }
 }
 
+function cancelsPurchase({ orderPlacedAt }: Order, to: OrderState): boolean {
+  return to === "Cancelled" && Boolean(orderPlacedAt);
+}
+
 /** Reports whether Coffer could refuse any of the benefits. It cannot refuse a removed code or a charged gift card. */
 function needConsent(benefits: Benefit[]): boolean {
   return benefits.some(({ code, amountMinor }) => code && amountMinor > 0n);
 }
 
 /** Returns a value that changes with the order's state, total and gift cards. */
-export function summaryOf(order: Order): string {
+export function summaryOf(order: Order, total = order.totalWithTax): string {
   const cards = giftCardsOf(order).map((card) => card.id);
-  return JSON.stringify([order.state, order.totalWithTax, cards.sort()]);
+  return JSON.stringify([order.state, total, cards.sort()]);
 }
 
 export function usesCoffer(order: Order): boolean {

@@ -8,7 +8,7 @@ import { type Order, type OrderState, UserInputError } from "@vendure/core";
 import { max, min, sum } from "./amounts.js";
 import { type Benefit, bankPriceOf, bankShareOf, totalOf } from "./benefits.js";
 import { addedPayment, commitsOf } from "./charges.js";
-import { hasSameUnits, pricedCartOf } from "./lines.js";
+import { hasSameUnits, pricedCartOf, replacing } from "./lines.js";
 import { find, type Recorded, read, spent, surplus, taken } from "./recorded.js";
 import { Refunds } from "./refunds.js";
 
@@ -110,7 +110,7 @@ export class Ledger {
 
     const { lines, quotes } = pricedCartOf(order, wanted, totalMinor);
     const quoted = benefits.map((b) => ({ ...b, quote: quotes.get(b.benefitKey) }));
-    return reservations.holdOrder({ ...cart, benefits: quoted, totalMinor, lines });
+    return reservations.holdOrder({ ...cart, benefits: quoted, totalMinor, lines: replacing(lines, recorded.purchase?.lines ?? []) });
   }
 
   /** Reports what the shopper is owed, and what the bank has given back. `state` is the one that the order has or enters. */

@@ -16,8 +16,14 @@ interface Line extends Units {
   discounts: Order["discounts"];
 }
 
+interface PricedLine extends Units {
+  priceMinor: bigint;
+  shipping: boolean;
+  replaces?: string[];
+}
+
 export interface PricedCart {
-  lines: (Units & { priceMinor: bigint; shipping: boolean })[];
+  lines: PricedLine[];
   /** Each coupon's amounts by line, under its benefit key. */
   quotes: Map<string, { lines: (Units & { amountMinor: bigint })[] }>;
 }
@@ -51,6 +57,26 @@ export function pricedCartOf(order: Order, benefits: Benefit[], totalMinor: bigi
     lines.push({ lineId: otherLineId, quantity: 1n, shipping: true, priceMinor: rest });
   }
   return { lines, quotes };
+}
+
+/**
+ * Returns the lines of an edit, one of which replaces all paid lines that lose units. That is the first with new goods, or
+ * else the dearest, which has the most room for the shares that it inherits.
+ */
+export function replacing(lines: PricedLine[], paid: Units[]): PricedLine[] {
+  const replaces = subtract(paid, lines).map(({ lineId }) => lineId);
+  if (replaces.length === 0) {
+    return lines;
+  }
+
+  const goods = lines.filter(({ shipping }) => !shipping);
+  const [added] = subtract(goods, paid);
+  const heir = added ?? dearestOf(goods.length > 0 ? goods : lines);
+  return lines.map((line) => (line.lineId === heir.lineId ? { ...line, replaces } : line));
+}
+
+function dearestOf(lines: PricedLine[]): PricedLine {
+  return lines.reduce((dearest, line) => (line.priceMinor > dearest.priceMinor ? line : dearest));
 }
 
 /** Returns the paid units that the order no longer has. */

@@ -15,11 +15,12 @@ const orderProcess: OrderProcess<never> = {
     checkout = injector.get(Checkout);
   },
   onTransitionStart: (_from, to, { ctx, order }) => checkout.transition(ctx, order, to),
+  onTransitionEnd: (_from, to, { ctx, order }) => checkout.transitioned(ctx, order, to),
 };
 
 /** Adds the promotion condition `coffer_code`, the payment handler `coffer-gift-card`, and mutations for codes. */
 @VendurePlugin({
-  compatibility: "^3.8.0",
+  compatibility: ">=3.8.2 <3.10.0",
   imports: [PluginCommonModule],
   providers: [Backlog, Checkout, Recovery, { provide: Ledger, useFactory: configuredLedger }],
   shopApiExtensions: { schema: couponSchema, resolvers: [CouponResolver] },

@@ -5,7 +5,7 @@ import type { Order } from "@vendure/core";
 
 import { sum } from "../src/amounts.js";
 import { benefitsOf } from "../src/benefits.js";
-import { pricedCartOf } from "../src/lines.js";
+import { pricedCartOf, replacing } from "../src/lines.js";
 
 /** Prices an order whose lines each cost 950 of Vendure's units, after a discount of 50. */
 function cartOf(length: number, unit: number, totalMinor: bigint) {
@@ -32,4 +32,16 @@ test("fractions of a yen add up to the total and the discount", () => {
 
 test("a lower total leaves each line its discount", () => {
   assert.deepEqual(cartOf(2, 1, 101n).lines.map((line) => line.priceMinor), [50n, 51n]);
+});
+
+test("new goods replace the paid lines that lose units, and otherwise the dearest goods do", () => {
+  const line = (lineId: string, quantity: bigint, priceMinor: bigint) => ({ lineId, quantity, priceMinor, shipping: lineId === "shipping" });
+  const [shipping, socks, coat] = [line("shipping", 1n, 900n), line("socks", 2n, 200n), line("coat", 1n, 800n)];
+  const paid = [shipping, line("socks", 3n, 300n), coat, line("shoes", 1n, 600n)];
+  const named = (lines: typeof paid) => replacing(lines, paid).flatMap(({ lineId, replaces }) => (replaces ? `${lineId}=${replaces}` : []));
+
+  assert.deepEqual(named(paid), []);
+  assert.deepEqual(named([shipping, socks, coat, line("boots", 1n, 600n)]), ["boots=socks,shoes"]);
+  assert.deepEqual(named([shipping, socks, coat]), ["coat=socks,shoes"]);
+  assert.deepEqual(named([shipping]), ["shipping=socks,coat,shoes"]);
 });
