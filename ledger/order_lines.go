@@ -16,9 +16,11 @@ type PricedLine struct {
 	GiftCard bool
 	// Tax is the part of Price that is tax, for receipts.
 	Tax int64
+	// Replaces names the paid lines whose units this line of an edit takes the place of. It is nil for none.
+	Replaces *LineScope
 }
 
-// LineScope lists priced lines by ID. CartBenefit holds it by pointer, and so stays comparable.
+// LineScope lists priced lines by ID. CartBenefit and PricedLine hold it by pointer, and so stay comparable.
 type LineScope []string
 
 // ScopeOf returns the scope with these lines, or nil if there are none.
@@ -83,7 +85,7 @@ func (c *OrderCommand) checkLines() *Rejection {
 	if c.Total == nil || *c.Total != sum {
 		return Invalid("total_minor", optionalValue(c.Total), itoa(sum), "is not the sum of the lines' prices")
 	}
-	return c.CheckSize(len(c.Benefits))
+	return cmp.Or(c.checkReplaces(), c.CheckSize(len(c.Benefits)))
 }
 
 func (l PricedLine) check(seen map[string]bool) *Rejection {
@@ -101,6 +103,9 @@ func (c *OrderCommand) CheckSize(benefits int) *Rejection {
 	size := 0
 	for _, l := range c.Lines {
 		size += PricedLineBytes(l.ID, benefits)
+		for _, id := range l.Replaces.IDs() {
+			size += len(id)
+		}
 	}
 	for _, b := range c.Benefits {
 		size += b.Quote.size()
@@ -180,7 +185,7 @@ func (c *OrderCommand) appendLines(b []byte) []byte {
 			b = appendField(appendField(b, benefit.Key), id)
 		}
 	}
-	return b
+	return c.appendReplaces(b)
 }
 
 // checkReturn checks the fields of a refund that require priced lines.

@@ -162,16 +162,25 @@ func (c cart) basket(r *revision.Revision) *revision.Basket {
 	return &revision.Basket{Table: *table, Taxes: c.taxes()}
 }
 
-// taxes returns the tax of each line, or nil if the cart states none.
-func (c cart) taxes() (all []int64) {
-	if !c.Command.Order.StatesTax() {
+// taxes returns the tax of each line, or nil if none has any. A line of an edit that states none may keep what was paid.
+func (c cart) taxes() []int64 {
+	request, paid := c.Command.Order, c.editedLines()
+	if paid == nil && !request.StatesTax() {
 		return nil
 	}
 
-	for _, l := range c.Command.Order.Lines {
-		all = append(all, l.Tax)
+	taxes := make([]int64, len(request.Lines))
+	if paid != nil {
+		taxes = paid.KeptTaxes(request.Lines)
 	}
-	return all
+	for i, l := range request.Lines {
+		taxes[i] = cmp.Or(l.Tax, taxes[i])
+	}
+
+	if slices.Max(taxes) == 0 {
+		return nil
+	}
+	return taxes
 }
 
 func (c cart) kindOf(currency string, isWallet bool) basket.Kind {
@@ -216,28 +225,19 @@ func (c cart) divide(benefits []basket.Benefit) (_ *basket.Table, unfit []string
 	return basket.Divide(c.Command.Order.Lines, benefits, c.paidTable())
 }
 
-// paidTable returns the division that an edit keeps. HoldCart makes no edit: once the 60 for a have gone back, a gift card
-// of 50 pays 30 of a and 20 of b.
+// editedLines returns the paid lines that the cart edits, or nil. HoldCart makes no edit: once the 60 for a have gone back,
+// a gift card of 50 pays 30 of a and 20 of b.
+func (c cart) editedLines() *revision.Lines {
+	if c.Command.Order.FromCart {
+		return nil
+	}
+	return c.order.paidLines()
+}
+
+// paidTable returns the division that an edit keeps.
 func (c cart) paidTable() *basket.Table {
-	if paid := c.order.paidLines(); paid != nil && !c.Command.Order.FromCart {
+	if paid := c.editedLines(); paid != nil {
 		return paid.Table()
 	}
 	return &basket.Table{}
-}
-
-// omittedLineNote warns the sender of an edit that lacks units which are paid and have not come back. Unlike an omitted
-// benefit, they do not stay.
-func omittedLineNote(c call, standing revision.Standing) string {
-	lines := c.command.Order.Lines
-	if len(lines) == 0 || !c.History.HasLines() || !c.History.HasUnpaidEdit() {
-		return ""
-	}
-
-	for _, l := range standing.Lines().Table().Lines {
-		keeps := func(listed ledger.PricedLine) bool { return listed.ID == l.ID && listed.Quantity >= l.Quantity }
-		if !slices.ContainsFunc(lines, keeps) {
-			return "the revision leaves out paid units of line " + ledger.Excerpt(l.ID) + ", so their price pays for its other lines"
-		}
-	}
-	return ""
 }

@@ -44,8 +44,8 @@ func beginHold(c call) (_ *Change, err error) {
 	}
 
 	room, tooLow := next.findRoom()
-	if tooLow != nil {
-		return nil, tooLow
+	if r := cmp.Or(tooLow, next.checkReplaced()); r != nil {
+		return nil, r
 	}
 	next.Room = room
 
@@ -127,7 +127,10 @@ func repeatsCart(c call) bool {
 		a := revision.Latest(c.benefit(b.Key))
 		return b.CodeID != "" && a != nil && b.CodeID == a.CodeID() && b.Budget != a.Leg.Bucket.Budget
 	}
-	return c.digest == last && !slices.ContainsFunc(c.command.Order.Benefits, namesOtherBudget)
+
+	// Before store format 11, it also omitted what lines replace.
+	sameDigest := c.digest == last || c.command.WithoutReplaces().CartDigest() == last
+	return sameDigest && !slices.ContainsFunc(c.command.Order.Benefits, namesOtherBudget)
 }
 
 // rejectedDigest returns the digest to store for a rejected cart. It ignores the currency and amount of benefits with

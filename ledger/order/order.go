@@ -52,6 +52,8 @@ type Order struct {
 	Milestones []event.Milestone
 	// Resent is set once a resent command has run on the order in this transaction.
 	Resent bool
+	// Raised is set if the store has format 11.
+	Raised bool
 
 	// fitted caches the results of [cart.fitToLines] during one command.
 	fitted map[string]int64

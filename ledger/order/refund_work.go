@@ -24,6 +24,9 @@ func startRefundWork(c call) error {
 	if r == nil {
 		r, err = f.priceWaiting()
 	}
+	if r == nil && err == nil && c.History.IsOrder() && c.History.ReopenReversal() {
+		r, err = f.priceWaiting()
+	}
 
 	if r == nil {
 		return err

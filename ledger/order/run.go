@@ -25,6 +25,9 @@ func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 	o.fitted = nil
 	o.found = snapshot{}
 	o.leaveOutExcess()
+	if !o.Raised { // a node of the last release could not finish the edit, or recognize its retry
+		c = c.WithoutReplaces()
+	}
 
 	res, err := call{Order: o, command: o.interpret(c), digest: c.CartDigest(), tx: tx}.run()
 	if err == nil && c.Op != ledger.OpHoldOrder {
@@ -221,7 +224,7 @@ func (c call) ownPending(steps *ledger.PendingSteps, number uint64, replayed boo
 
 func (c call) result(standing revision.Standing, replayed bool) ledger.Result {
 	view := viewOf(c.Order, standing)
-	view.Note = cmp.Or(grossNote(c), omittedLineNote(c, standing), commitNote(c, standing), foreignNote(standing))
+	view.Note = cmp.Or(grossNote(c), commitNote(c, standing), foreignNote(standing))
 	if c.command.RepairsOrder() {
 		view.Repair = repairOutcome(c)
 	}

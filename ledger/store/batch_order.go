@@ -7,6 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // runWholeOrder runs a command on a whole order, such as HoldOrder or CommitOrder, as far as the batch's buckets allow. If
@@ -94,6 +95,7 @@ func (b *batch) openOrder(c *ledger.Command) (*rows.Order, error) {
 	}
 
 	o.Resent = o.Resent || c.By.Resent
+	o.Raised = b.s.db.KnownFormat() >= schema.Format11
 	o.Attribute(c)
 	return o, nil
 }

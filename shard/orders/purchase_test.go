@@ -55,21 +55,15 @@ func TestReversalReturnsWhatItsPaymentBought(t *testing.T) {
 		{"first edit -first", "A 0+1000"},
 		{"edit -edit again", "A 0+1000"},
 		{"edit part1", "A 0+950"},
-		{"edit, part2", "A 0+1000"},
-		{"edit, part2, -part2", "A 0+1000"},
-		{"part2, -part2, edit", "A 0+1000"},
-		{"part2, edit", "A 0+950"},         // a refund that has applied lowers every revision
-		{"part2, edit, -part2", "A 0+950"}, // the undo waits behind the reversal, and the order is underpaid
+		{"edit part2", "A 0+1000"},
+		{"edit part2 -part2", "A 0+1000"},
+		{"edit part2 -part2 -edit", "A 0+1200"},
 		{"edit part2 -edit", "A 0+1150"},
 		{"first edit -edit part1 -part1", "A 0+200"},
 	} {
-		messages := strings.Fields(strings.ReplaceAll(tc.messages, ",", ""))
-		runs := len(messages) * len(messages)
-		if strings.Contains(tc.messages, ",") {
-			runs = 1
-		}
+		messages := strings.Fields(tc.messages)
 
-		for n := range runs {
+		for n := range len(messages) * len(messages) {
 			id := fmt.Sprint(n, " ", tc.messages)
 			s.must(hold(id, 1, from("A", 1000)))
 			s.must(paidBy(id, "p1", 1))

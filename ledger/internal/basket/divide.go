@@ -25,8 +25,8 @@ type division struct {
 	*Table
 	// benefits is in the order of placing.
 	benefits []Benefit
-	// kept has the units of each line that were paid before.
-	kept *Table
+	// kept has the units of each line that were paid before, and inherited the shares of those that it replaces.
+	kept, inherited *Table
 	// rest is what each column has yet to place.
 	rest []int64
 	// positions has the place of each line in the table.
@@ -65,25 +65,23 @@ func newDivision(lines []ledger.PricedLine, benefits []Benefit, paid *Table) *di
 	d := &division{Table: &Table{Payers: []Payer{{Kind: Money}}}, benefits: benefits, rest: []int64{0}}
 	d.Lines, d.positions = slices.Grow(d.Lines, len(lines)), make(map[string]int, len(lines))
 
-	var kept []ledger.RefundLine
 	for i, l := range lines {
 		before := paid.Line(l.ID)
 		isCard := l.GiftCard || before != nil && before.GiftCard
 		shares := append(make([]int64, 0, 1+len(benefits)), l.Price)
 		d.Lines = append(d.Lines, Line{ID: l.ID, Quantity: l.Quantity, Shipping: l.Shipping, GiftCard: isCard, Shares: shares})
 		d.positions[l.ID] = i
-
-		if units := min(l.Quantity, paid.Units(l.ID)); units > 0 {
-			kept = append(kept, ledger.RefundLine{ID: l.ID, Quantity: units})
-		}
 	}
-	d.kept = paid.Part(kept)
+
+	edit := EditOf(lines, paid)
+	d.kept, d.inherited = edit.Kept, edit.inherited(lines)
 
 	for _, b := range benefits {
 		d.addPayer(b.Payer)
 		d.rest = append(d.rest, b.Amount)
 		d.placeFixed(&b)
 	}
+	d.placeInherited()
 	return d
 }
 
@@ -91,7 +89,7 @@ func newDivision(lines []ledger.PricedLine, benefits []Benefit, paid *Table) *di
 // and raises the coupon from 10 to 15. The lines a and b keep their 6 and 4, so that they return what was paid for them.
 func (d *division) placeFixed(b *Benefit) {
 	if len(b.Stated) == 0 {
-		d.place(b, func(l *Line) int64 { return d.paidBefore(l, b.Benefit) })
+		d.place(b, func(l *Line) int64 { return d.kept.shareOf(l.ID, b.Benefit) })
 		return
 	}
 
@@ -111,7 +109,7 @@ func (d *division) placeRest(b *Benefit) (unplaced int64) {
 		return 0
 	}
 
-	unpaid := func(l *Line) int64 { return max(0, room(l)-d.paidBefore(l, "")) }
+	unpaid := func(l *Line) int64 { return max(0, room(l)-d.kept.shareOf(l.ID, "")-d.inherited.shareOf(l.ID, "")) }
 
 	// A benefit replaces money that was paid before only if the new lines are full, as when that payment has gone back.
 	for _, limit := range []func(*Line) int64{unpaid, room} {
@@ -156,15 +154,6 @@ func only(selected func(*Line) bool, figure func(*Line) int64) func(*Line) int64
 		}
 		return figure(l)
 	}
-}
-
-// paidBefore returns what a benefit, or the money for "", has paid for the kept units of a line.
-func (d *division) paidBefore(l *Line, benefit string) int64 {
-	kept, column := d.kept.Line(l.ID), d.kept.Column(benefit)
-	if kept == nil || column < 0 {
-		return 0
-	}
-	return kept.Shares[column]
 }
 
 // place places as much of a benefit as fits within a limit for each line, in proportion to those limits.

@@ -25,6 +25,7 @@
 //   - debt: An order that owes money is listed, and gets a case at the deadline (package fact).
 //   - store-credit: A grant can pay what is owed, and its void makes that owed again (package store).
 //   - exchange: An edit uses what is owed, and leaves the paid lines their shares (Divide).
+//   - replaces: An edit names the paid lines that lose units, whose shares and tax their heirs get (placeInherited).
 //   - abandoned-edit: An edit that is no longer on offer blocks no return (package revision).
 //   - reconciled-return: A refund in a statement is a payout, and an order file is compared with the payouts (package difference).
 //   - many-returns: Returns, payouts and reversals each have their own limit, which fits every line (package order).

@@ -106,17 +106,6 @@ func (b Benefits) spent(currency string) (sum int64) {
 	return sum
 }
 
-// eachRefund calls visit for each refund of a benefit that has not been reinstated.
-func (b Benefits) eachRefund(visit func(*ledger.Attempt, *ledger.Receipt)) {
-	for _, res := range b {
-		for i := range res.Attempts {
-			for _, rc := range res.Attempts[i].StandingRefunds() {
-				visit(&res.Attempts[i], rc)
-			}
-		}
-	}
-}
-
 // sameSource reports whether two costs of one benefit have the same budget and code.
 func (b Benefits) sameSource(x, y *Cost) bool {
 	res := b.Get(x.Benefit)

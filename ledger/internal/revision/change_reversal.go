@@ -8,7 +8,7 @@ import (
 
 // A reversal is decided in these steps. The first that applies ends it:
 //
-//	part of the payment is left                  no benefit moves, and the order is underpaid
+//	part of the payment is left                  no benefit moves, until a payout takes that part (ReopenReversal)
 //	the other payments cover the paid revision   no benefit moves
 //	the goods were to be paid by a date          no benefit moves
 //	the paid revision has another payment        only what this payment has bought goes back
@@ -96,7 +96,9 @@ func PlanReversal(s Standing, r *Refund, kept []string) *ReversalPlan {
 	planner.fallBack(s.fallbacks())
 
 	if plan.Fallback != nil && (Lines{s, plan.Fallback}).hasLaterReturns() {
-		return onlyMoney(h)
+		plan = onlyMoney(h)
+		plan.Completes = true
+		return plan
 	}
 
 	// An exchange has cost the 16 that were owed, and 9 that are disputed. The customer may have its goods, so the order lacks
@@ -203,4 +205,7 @@ func KeepBenefits(f Funding, r *Refund) {
 	r.Scope = NoBenefit
 	r.Revision, _ = f.history.Payments.LastPurchase()
 	r.Code, r.Reason = "", ""
+
+	// The person's decision is final, so ReopenReversal must not take it for a partial reversal.
+	r.Reversal.Completes = f.isReversed(f.history.Payment(r.Request.Payment))
 }

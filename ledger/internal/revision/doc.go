@@ -99,6 +99,7 @@
 //   - registered-refund: Money goes back once, whether the order or its payment is told (RegisteredRefund.item, statesMoney).
 //   - refunded-first: A payment buys even if its money is back already (BuysAlthoughRefunded).
 //   - reversal: A payment that goes back takes its purchase along, unless the others cover it (PlanReversal).
+//   - late-payout: A partial reversal is planned again when a payout takes the rest of its payment (ReopenReversal).
 //   - paid-again: Those benefits are spent again if the paid revision lacks them (needsShares).
 //   - cancellation: A fact that cancels or completes an order releases what is unpaid, and refunds nothing (package fact).
 //   - whole-orders: Facts and registered payments list no benefits, and move no reservations (IsReservations).

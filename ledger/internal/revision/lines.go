@@ -144,18 +144,6 @@ func (l Lines) Table() *basket.Table {
 	return t
 }
 
-// TaxOf returns the tax on the units of a line that the customer keeps. Of a tax of 9 on three units, two units have 6.
-func (l Lines) TaxOf(kept *basket.Line) int64 {
-	b := l.revision.Basket
-	i := slices.IndexFunc(b.Lines, func(stated basket.Line) bool { return stated.ID == kept.ID })
-	if b.Taxes == nil || i < 0 {
-		return 0
-	}
-
-	returned := max(0, b.Lines[i].Quantity-kept.Quantity)
-	return ledger.Apportion(b.Taxes[i], []int64{kept.Quantity, returned})[0]
-}
-
 func (l Lines) account() account.Account { return l.standing.accountOf(l.revision) }
 
 // shareOf returns what a benefit is to pay for the remaining lines.
@@ -182,11 +170,9 @@ func (l Lines) shareOf(benefit string) int64 {
 // refundedByAmount returns what a benefit has got back other than for lines, or with a payment.
 func (l Lines) refundedByAmount(benefit string) (sum int64) {
 	if res := l.standing.Benefits.Get(benefit); res != nil {
-		Benefits{res}.eachRefund(func(_ *ledger.Attempt, rc *ledger.Receipt) {
-			if l.standing.lowersTotal(rc.ID) {
-				sum += rc.Outcome.Amount
-			}
-		})
+		for a := range each(res.Attempts) {
+			sum += l.standing.loweredBy(l.revision, benefit, a)
+		}
 	}
 	return sum
 }

@@ -20,7 +20,7 @@ const (
 	Fits      RefundEvent = iota // it has been priced
 	StepsRan                     // its steps have been accepted or rejected
 	Retry                        // a share that has not moved gets another try
-	Uncovered                    // the refund that has postponed part of it may be undone, so it is priced again
+	Uncovered                    // it is priced again: what has postponed part of it is undone, or a payout has overtaken it
 	Undo                         // its money has not reached the customer
 	refundEvents
 )

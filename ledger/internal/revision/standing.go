@@ -70,11 +70,13 @@ func (s Standing) sumBenefits(r *Revision) account.Benefits {
 	currency := r.Price.Currency
 	sum := account.Benefits{Spent: s.Benefits.spent(currency), Archived: s.lacksArchived()}
 
-	s.Benefits.eachRefund(func(a *ledger.Attempt, rc *ledger.Receipt) {
-		if a.Leg.Currency == currency && s.lowersTotal(rc.ID) {
-			sum.Refunded += rc.Outcome.Amount
+	for _, res := range s.Benefits {
+		for i := range res.Attempts {
+			if a := &res.Attempts[i]; a.Leg.Currency == currency {
+				sum.Refunded += s.loweredBy(r, res.Key.Benefit, a)
+			}
 		}
-	})
+	}
 
 	for cost := range r.EachCost() {
 		if a := s.Benefits.Attempt(cost); a != nil && a.Leg.Currency == currency && cost.State == Open {

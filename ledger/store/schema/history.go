@@ -236,9 +236,10 @@ const (
 	orderGiftCards
 	orderCorrelation
 	orderTaxes
+	orderReplaces
 )
 
-// orderTags appends what formats 4 to 9 add to an order's row.
+// orderTags appends what formats 4 to 11 add to an order's row.
 func (e *enc) orderTags(o *order.Row) {
 	p := o.Pending
 	e.tagged(orderDue, p == nil && !o.Due.IsZero(), func() { e.time(o.Due) })
@@ -270,6 +271,7 @@ func (e *enc) orderTags(o *order.Row) {
 	e.changeGiftCards(p)
 	e.tagged(orderCorrelation, o.Correlation != "", func() { e.str(o.Correlation) })
 	e.changeTaxes(p)
+	e.changeReplaces(p)
 }
 
 func (d *dec) orderTags(o *order.Row) {
@@ -291,6 +293,7 @@ func (d *dec) orderTags(o *order.Row) {
 	d.changeGiftCards(o.Pending)
 	d.tagged(orderCorrelation, func() { o.Correlation = d.str() })
 	d.changeTaxes(o.Pending)
+	d.changeReplaces(o.Pending)
 }
 
 func (d *dec) recordedChange(p *order.Change) {

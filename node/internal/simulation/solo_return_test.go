@@ -3,14 +3,13 @@ package simulation
 import cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 
 // payOutReturn returns the hat of a cart with priced lines for a fee, after goodwill for it. Its payout fails, and the 150
-// that are owed again go into store credit, an exchange and a second payout.
+// that are owed again go into store credit, an exchange and a second payout. That exchange also replaces the coat.
 func payOutReturn(s *solo) {
 	budget, wallet := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{}), s.ownWallet(nil)
 	s.give(wallet, "value", &cofferv1.GrantRequest{AmountMinor: 500, PriceMinor: new(int64(401))})
 
-	coat := &cofferv1.PricedLine{LineId: "coat", PriceMinor: new(int64(600))}
 	cart := s.cartRequest(1, longHold, benefit(s.benefit, budget, 100), &cofferv1.CartBenefit{BenefitKey: "card", Wallet: wallet, AmountMinor: 500})
-	cart.Lines = []*cofferv1.PricedLine{coat, {LineId: "hat", PriceMinor: new(int64(400))}}
+	cart.Lines = []*cofferv1.PricedLine{{LineId: "coat", PriceMinor: new(int64(600))}, {LineId: "hat", PriceMinor: new(int64(400))}}
 	must(s.agent, (*api).HoldOrder, cart)
 	s.received[budget], s.received[wallet] = 60, 300
 
@@ -34,7 +33,8 @@ func payOutReturn(s *solo) {
 	s.expectFunds(wallet, 270, 0)
 
 	exchange := s.cartRequest(2, longHold)
-	exchange.Lines = []*cofferv1.PricedLine{coat, {LineId: "cap", PriceMinor: new(int64(50))}}
+	jacket := &cofferv1.PricedLine{LineId: "jacket", PriceMinor: new(int64(600)), Replaces: []string{"coat"}}
+	exchange.Lines = []*cofferv1.PricedLine{jacket, {LineId: "cap", PriceMinor: new(int64(50))}}
 	must(s.agent, (*api).HoldOrder, exchange)
 	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2, AmountMinor: new(int64)})
 	s.expectOwed(30)

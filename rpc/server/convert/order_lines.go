@@ -17,7 +17,7 @@ func addLines(c *ledger.OrderCommand, m *cofferv1.HoldOrderRequest) {
 	for _, l := range m.GetLines() {
 		c.Lines = append(c.Lines, ledger.PricedLine{
 			ID: l.GetLineId(), Quantity: cmp.Or(l.GetQuantity(), 1), Price: l.GetPriceMinor(),
-			Shipping: l.GetShipping(), GiftCard: l.GetGiftCard(), Tax: l.GetTaxMinor(),
+			Shipping: l.GetShipping(), GiftCard: l.GetGiftCard(), Tax: l.GetTaxMinor(), Replaces: ledger.ScopeOf(l.GetReplaces()),
 		})
 		sum += l.GetPriceMinor() // validation rejects prices that can overflow
 	}
@@ -28,7 +28,10 @@ func addLines(c *ledger.OrderCommand, m *cofferv1.HoldOrderRequest) {
 }
 
 func pricedLineMessage(l ledger.PricedLine) *cofferv1.PricedLine {
-	return &cofferv1.PricedLine{LineId: l.ID, Quantity: l.Quantity, PriceMinor: new(l.Price), Shipping: l.Shipping, GiftCard: l.GiftCard, TaxMinor: l.Tax}
+	return &cofferv1.PricedLine{
+		LineId: l.ID, Quantity: l.Quantity, PriceMinor: new(l.Price), Shipping: l.Shipping, GiftCard: l.GiftCard, TaxMinor: l.Tax,
+		Replaces: l.Replaces.IDs(),
+	}
 }
 
 // returnMessage converts a return, which may be nil.

@@ -28,6 +28,8 @@ type orderHold struct {
 	Item                []string      `help:"A line of goods, with the price of all its units; repeatable." placeholder:"LINE=PRICE[/UNITS]" sep:"none"`
 	Shipping            []string      `help:"A line for shipping; repeatable." placeholder:"LINE=PRICE" sep:"none"`
 	GiftCardLine        []string      `help:"A line that is a gift card; repeatable." placeholder:"LINE" sep:"none"`
+	LineTax             []string      `help:"The part of a line's price that is tax; repeatable (default: what was paid, if the price is the same)." placeholder:"LINE=AMOUNT" sep:"none"`
+	Replaces            []string      `help:"On a paid order, a line and the paid line whose units it replaces; repeatable." placeholder:"NEW=OLD" sep:"none"`
 	Total               string        `help:"Price of the order before its benefits (default: the sum of its lines). Required without --item or --shipping." placeholder:"100.00"`
 	Currency            string        `help:"Currency of the total and of the codes (default: that of the benefits)." placeholder:"BRL"`
 	Net                 bool          `help:"Confirm that the amounts exclude what was refunded."`
@@ -43,7 +45,9 @@ func (orderHold) Help() string {
 is rejected, exactly what it held before. What a payment in flight needs stays held as well.
 Repeating a revision has no effect, and a lower revision is rejected.
 
-On a paid order, an amount includes what is paid and excludes what was refunded.
+On a paid order, an amount includes what is paid and excludes what was refunded. List all
+lines that the customer keeps. If a paid line loses units, --replaces must name the line that
+takes their place, which inherits their discounts.
 
 A benefit is its key, followed by options that are separated by commas:
 
@@ -111,6 +115,9 @@ func (o *orderHold) Run(c *cli.Context) error {
 		}
 		req.UpToTotalMinor = total
 		if err := o.addPrices(ctx, s, benefits, req); err != nil {
+			return err
+		}
+		if err := o.describeLines(req); err != nil {
 			return err
 		}
 

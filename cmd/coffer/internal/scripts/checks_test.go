@@ -41,6 +41,10 @@ func purchasesStaySpent(n *node, history []exchange) error {
 			continue
 		}
 
+		if paysOutAfterReversal(history, n.before.calls, key.Order) {
+			continue
+		}
+
 		var told int64
 		for _, x := range history[n.before.calls:] {
 			told += toldRefund(x, key)
@@ -74,6 +78,25 @@ func toldRefund(x exchange, key ledger.OrderKey) (amount int64) {
 		}
 	}
 	return amount
+}
+
+// paysOutAfterReversal reports whether one of history[since:] is a payout of a payment of which a part was reversed. If it
+// takes the rest, the benefits return under the ID of that reversal.
+func paysOutAfterReversal(history []exchange, since int, order string) bool {
+	reversed := map[string]bool{}
+	for i, x := range history {
+		switch r := x.request.(type) {
+		case *cofferv1.ReversePaymentRequest:
+			if r.GetOrderId() == order && r.AmountMinor != nil {
+				reversed[r.GetPaymentId()] = true
+			}
+		case *cofferv1.RefundOrderRequest:
+			if i >= since && r.GetOrderId() == order && r.PaymentAmountMinor != nil && reversed[r.GetPaymentId()] {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // asksForUntoldAmount reports whether a call may refund benefits of an order, now or later, without telling how much.

@@ -19,6 +19,9 @@ const (
 	shopperAddress, shopperTracedBy = "203.0.113.17", "trace-1"
 )
 
+// onlyForViews is the field that HoldCart refuses.
+const onlyForViews = "coffer.v1.HoldCartRequest.each_line"
+
 // A new field needs a visit that sets it, and a rule in cartModel.price or compareTraces.
 func TestCartScenariosSendEveryField(t *testing.T) {
 	var requests []protoreflect.Message
@@ -32,7 +35,9 @@ func TestCartScenariosSendEveryField(t *testing.T) {
 	}
 
 	for _, name := range unsetFields(requests) {
-		t.Errorf("no scenario sends %s", name)
+		if name != onlyForViews {
+			t.Errorf("no scenario sends %s", name)
+		}
 	}
 }
 
@@ -121,13 +126,14 @@ func (v visit) request() (_ *cofferv1.HoldCartRequest, flags string) {
 
 	if v.discounted {
 		named, _ := v.named.lines()
-		d := &cofferv1.CartDiscount{Campaign: budgets[coupon], AmountMinor: ownDiscount}
+		d := &cofferv1.CartDiscount{Campaign: budgets[coupon], AmountMinor: ownDiscount, Exclusive: v.exclusive}
 		for _, l := range named {
 			d.LineIds = append(d.LineIds, l.GetLineId())
 		}
 
 		m.Discounts = append(m.Discounts, d)
 		flags += fmt.Sprintf(" --discount %s=%d", budgets[coupon], ownDiscount)
+		flags += " " + when(v.exclusive, "--exclusive", budgets[coupon])
 	}
 
 	if v.known {

@@ -8,16 +8,18 @@ func (m *cartModel) price(v visit) page {
 	isGoods := func(a article) bool { return !a.shipping }
 
 	// Both discounts are given whole or not at all.
-	open := p.open(isGoods)
+	isNamed := isGoods
 	if v.named != 0 {
-		open = p.open(func(a article) bool { return a.wares&v.named != 0 })
+		isNamed = func(a article) bool { return a.wares&v.named != 0 }
 	}
+	open := p.open(isNamed)
 	if v.discounted && ownDiscount <= min(open.sum(), reach[coupon]) {
 		p.own = ownDiscount
 		p.lower(ownDiscount, open)
 	}
 
-	open = p.open(isGoods)
+	isKeptOff := func(a article) bool { return v.exclusive && p.own > 0 && isNamed(a) }
+	open = p.open(func(a article) bool { return isGoods(a) && !isKeptOff(a) })
 	if tenth := open.sum() / 10; v.uses[coupon] && p.own+tenth <= reach[coupon] {
 		p.lower(tenth, open)
 	}

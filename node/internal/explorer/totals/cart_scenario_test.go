@@ -64,6 +64,8 @@ type visit struct {
 	// discounted is set if the shop gives its own discount: on the lines named, or else on all goods.
 	discounted bool
 	named      wares
+	// exclusive is set if that discount keeps the coupon off its lines.
+	exclusive bool
 	// known is set if the shopper has logged in. The shop then sends attributes and a correlation ID as well.
 	known bool
 	// useWallet asks for the customer's store credit, which is the wallet of the gift card.
@@ -104,6 +106,7 @@ func discounted(e event, named wares) event {
 	e.visit.discounted, e.visit.named = true, named
 	return e
 }
+func exclusive(e event) event             { e.visit.exclusive = true; return e }
 func known(e event) event                 { e.visit.known = true; return e }
 func withWallet(e event) event            { e.visit.useWallet = true; return e }
 func charging(e event, minimum int) event { e.visit.minimumCharge = minimum; return e }
@@ -186,6 +189,7 @@ var cartScenarios = []scenario{
 		name: "own discounts", depth: 3, world: world{strict: true},
 		alphabet: []event{
 			discounted(tab(boots|gloves|freight, coupon), 0), discounted(tab(boots|gloves|freight, coupon), gloves|freight), discounted(tab(freight|book), freight),
+			exclusive(discounted(tab(boots|gloves, coupon), gloves)),
 			discounted(largeTab, 0), discounted(largeTab, laces), smallTab, payPage(0), payPage(1), expire, loseEvents(2),
 		},
 	},

@@ -105,7 +105,10 @@ func purchasesStaySpent(at *position) *fault {
 // sharesHaveReturned checks what a refund or reversal tells the shop, which derives the bank's share from it.
 func sharesHaveReturned(at *position) *fault {
 	isTold := at.last.refund != 0 && at.last.kind != undoes && at.got.verdict != ""
-	if returned := at.previous.seen.spent.beyond(at.seen.spent); isTold && returned != at.got.shares {
+
+	// What a payout of the rest returns is listed under the earlier reversal.
+	isLatePayout := at.last.kind != reverses && at.till.endsPayment(at.last)
+	if returned := at.previous.seen.spent.beyond(at.seen.spent); isTold && !isLatePayout && returned != at.got.shares {
 		return at.fault("the list of shares", "%v have returned, not %v", returned, at.got.shares)
 	}
 	return nil

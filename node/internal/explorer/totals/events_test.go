@@ -124,6 +124,9 @@ type event struct {
 	units         [cartLines]int
 	cart          table
 	fee, goodwill int
+	// drops is the paid units that a revision leaves out. Its hat replaces them, unless unnamed is set.
+	drops   [cartLines]int
+	unnamed bool
 	// forSocks is set if the goodwill names that line.
 	forSocks bool
 	// weeks is a date, counted from the start, or the time that passes.

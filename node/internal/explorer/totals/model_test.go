@@ -308,8 +308,8 @@ func (m *model) follows(e event, b *books) bool {
 		return !unusual && !early && !stale && !e.foreign && !(reversed && m.strict)
 	case registers:
 		return !m.strict
-	case refunds:
-		return true
+	case refunds: // with the rest of a payment, it is like a reversal after goods have come back
+		return b.reversed(e.payment) == 0 || e.amount < b.standing(e.payment)
 	case reverses:
 		return !unusual && !goodsCameBack && !m.mingled
 	case undoes:

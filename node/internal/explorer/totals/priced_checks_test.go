@@ -78,7 +78,7 @@ func moneyIsListed(at *position) *fault {
 func onlyReturnsMoveGoods(at *position) *fault {
 	e, returned := at.last, at.previous.seen.spent.beyond(at.seen.spent)
 	goodsCameBack := e.kind == returns && e.goodwill == 0
-	paymentWentBack := e.kind == reverses && at.till.standing(e.payment) == 0
+	paymentWentBack := at.till.endsPayment(e)
 
 	if returned.sum() > 0 && !goodsCameBack && !paymentWentBack {
 		return at.fault("a return without goods", "%v have returned", returned)
@@ -101,7 +101,10 @@ func (s *search) returnEverything(at *position) (f *fault) {
 		return nil
 	}
 
-	if at.seen.table.hasGoods() {
+	if at.till.blocks(event{units: at.seen.table.goods()}) {
+		at, f = s.stepPriced(at, event{kind: releases, advised: true})
+	}
+	if f == nil && at.seen.table.hasGoods() {
 		at, f = s.returnAndPayOut(at, event{kind: returns, units: at.seen.table.goods()})
 	}
 	if f == nil {

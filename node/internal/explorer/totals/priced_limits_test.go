@@ -9,7 +9,7 @@ import "slices"
 // isBeyondRules reports whether a history leaves the model's scope with its last event.
 func isBeyondRules(at *position) bool {
 	e, t, m := at.last, &at.till, &at.priced
-	emptiesPayment := e.kind == reverses && t.standing(e.payment) == 0
+	emptiesPayment := t.endsPayment(e)
 	movesMoney := e.kind == pays || e.kind == undoes || m.accepted > 0 && e.amount > 0
 	followsAcceptance := at.previous.last.kind == accepts || at.previous.last.kind == writesOff
 
@@ -51,8 +51,8 @@ func isBeyondDates(at *position, w world) bool {
 	case w.strict, at.collection.lost: // the model spends every benefit
 		return true
 
-	case e.kind == reverses: // benefits return, as they do without a date
-		return at.till.standing(e.payment) == 0 && !creditOf(at).movesOnlyMoney
+	case at.till.endsPayment(e): // benefits return, as they do without a date
+		return !creditOf(at).movesOnlyMoney
 
 	case e.kind == writesOff: // a late collection may pay a difference instead
 		return at.seen.difference > 0
@@ -84,7 +84,8 @@ func isLeftOut(from *position, e event) bool {
 func adoptSplit(at *position) {
 	t := &at.previous.till
 	collectsAgain := at.collection.revisions[1].date != 0 && at.till.payments[p3] > 0
-	crossesReversal := t.isDisputed() && (at.till.payments[p2] > 0 || collectsAgain)
+	paysReplacement := at.last.ofOffer && t.drops != [cartLines]int{}
+	crossesReversal := t.isDisputed() && (at.till.payments[p2] > 0 || collectsAgain || paysReplacement)
 	crossesPayout := at.last.undone == refunds && t.payments[p3] > 0 || at.last.undone == credits && t.payments[p2] > 0
 
 	if crossesReversal || crossesPayout {

@@ -18,8 +18,8 @@ type pricedModel struct {
 	// lost is set once the history has left the model's scope.
 	lost bool
 
-	// edit is what the last revision adds to the one before.
-	edit table
+	// edit is what the last revision adds to the one before, and dropped what it leaves out.
+	edit, dropped table
 	// spill is what the gift card is to pay of an earlier shortfall.
 	spill int
 	// buyer is the payment that has bought it.
@@ -27,6 +27,8 @@ type pricedModel struct {
 	held  amounts
 
 	effects [maxMessage + 1]effect
+	// cameBack marks the lines that a return has ever had.
+	cameBack [cartLines]bool
 	// withdrawn is what a chargeback has returned of the shares that the table still lists.
 	withdrawn amounts
 	// unbacked is set until the customer has paid after all.
@@ -45,6 +47,8 @@ type effect struct {
 	fee, extra   int
 	// paid is the revision that a reversal has ended.
 	paid int
+	// endedPayment is set if a reversal has had the last of its payment.
+	endedPayment bool
 }
 
 func (m *pricedModel) total() int { return m.table.price() + m.fees }
@@ -87,7 +91,7 @@ func (m *pricedModel) taken(e event) (taken table) {
 // refusal returns the reason for which an event is refused, or "".
 func (m *pricedModel) refusal(e event, t *till) string {
 	for l, n := range e.units {
-		if n > 0 && l == hat && m.paid == 1 {
+		if n > 0 && (l == hat && m.paid == 1 || m.hasForgotten(l)) {
 			return "QUOTE_LINE_NOT_FOUND"
 		}
 		if n > m.table[l].units {
@@ -96,9 +100,11 @@ func (m *pricedModel) refusal(e event, t *till) string {
 	}
 
 	switch taken := m.taken(e); {
-	case e.kind == holds && m.excess(t) > e.cart.price():
+	case t.blocks(e):
+		return "ILLEGAL_STATE"
+	case e.kind == holds && m.excess(t) > e.cart.price()-m.table.dropped(e).price():
 		return "TOTAL_TOO_LOW"
-	case e.fee > taken.money()+taken.benefits()[gift]:
+	case e.unnamed, e.fee > taken.money()+taken.benefits()[gift]:
 		return "INVALID_ARGUMENT"
 	case e.forSocks && m.table[socks].units == 0:
 		return "QUOTE_LINE_NOT_FOUND"
@@ -135,9 +141,8 @@ func (m *pricedModel) step(e event, before, t *till) {
 	case returns:
 		m.takeBack(e)
 		m.payOut(e)
-	case refunds:
-		m.payOut(e)
-	case reverses:
+		m.reverse(e, t)
+	case refunds, reverses:
 		m.payOut(e)
 		m.reverse(e, t)
 	case undoes:
@@ -168,14 +173,18 @@ func (m *pricedModel) hold(e event, t *till) {
 		m.edit.divide(benefit, min(amount, m.edit.money()))
 	}
 	m.spill = m.held[gift] - m.edit.benefits()[gift]
+
+	m.dropped = m.table.dropped(e)
+	m.edit.inherit(m.dropped)
 }
 
 func (m *pricedModel) pay(e event, t *till) {
 	if e.ofOffer {
 		m.table.add(1, m.edit)
+		m.table.add(-1, m.dropped)
 		m.paid, m.buyer = e.revision, e.payment
 		m.table.divide(gift, m.spill)
-		m.spent, m.held = m.spent.plus(m.edit.benefits()).plus(amounts{gift: m.spill}), amounts{}
+		m.spent, m.held = m.spent.plus(m.edit.benefits()).minus(m.dropped.benefits()).plus(amounts{gift: m.spill}), amounts{}
 	}
 
 	missing := -m.surplus(t)
@@ -185,7 +194,7 @@ func (m *pricedModel) pay(e event, t *till) {
 
 	if e.ofOffer {
 		m.short = max(0, missing)
-		m.extra = max(0, m.extra+e.amount-m.edit.money())
+		m.extra = max(0, m.extra+e.amount-m.edit.money()+m.dropped.money())
 		return
 	}
 
@@ -205,6 +214,9 @@ func (m *pricedModel) takeBack(e event) {
 	m.effects[e.refund] = effect{taken: taken, shares: shares.minus(gone), gone: gone, fee: e.fee}
 	m.table.add(-1, taken)
 	m.fees += e.fee
+	for l, r := range taken {
+		m.cameBack[l] = m.cameBack[l] || r.units > 0
+	}
 	if e.all {
 		m.held = amounts{}
 	}
@@ -216,19 +228,27 @@ func (m *pricedModel) payOut(e event) {
 	m.extra -= min(m.extra, e.amount)
 }
 
-// reverse returns what a payment has bought, once all of it is back and the others do not cover the order.
+// reverse returns what a payment has bought, once all of it is back and the others do not cover the order. If a
+// payout takes the rest, the last reversal acts as if it had come after that payout, but only once.
 func (m *pricedModel) reverse(e event, t *till) {
-	if t.standing(e.payment) > 0 || m.surplus(t) >= 0 || m.credit.movesOnlyMoney {
+	done := &m.effects[t.lastReversal(e.payment)]
+	if !t.endsPayment(e) || done.endedPayment {
+		return
+	}
+
+	done.endedPayment = true
+	if m.surplus(t) >= 0 || m.credit.movesOnlyMoney {
 		return
 	}
 
 	boughtEdit := m.paid > 1 && e.payment == m.buyer
-	wouldOwe := m.surplus(t)+m.table[hat].shares[money] > 0
+	wouldOwe := m.surplus(t)+m.table[hat].shares[money]-m.dropped.money() > 0
 	switch {
 	case boughtEdit && !wouldOwe && m.table[hat].units > 0 && (t.bank() > 0 || m.credit.boughtFirst):
-		done := &m.effects[e.refund]
 		done.taken, done.paid = table{hat: m.table[hat]}, m.paid
-		m.table[hat], m.paid = line{}, 1
+		done.taken.add(-1, m.dropped)
+		m.table.add(-1, done.taken)
+		m.paid = 1
 
 	case t.standing(p1)+t.standing(p2) == 0:
 		m.withdrawn[coupon] += m.spent[coupon]

@@ -22,6 +22,7 @@ func (p *product) sendPriced(e event, v view) {
 	switch {
 	case e.kind == holds:
 		e.cart.add(1, v.table)
+		e.cart.add(-1, v.table.dropped(e))
 		if e.upTo {
 			e.benefits[gift] = pricedFunds
 		}
@@ -52,8 +53,8 @@ func (p *product) sendPriced(e event, v view) {
 	}
 }
 
-func pricedLines(cart table) (lines []*cofferv1.PricedLine, flags string) {
-	for l, r := range cart {
+func pricedLines(e event) (lines []*cofferv1.PricedLine, flags string) {
+	for l, r := range e.cart {
 		if r.units == 0 {
 			continue
 		}
@@ -63,6 +64,14 @@ func pricedLines(cart table) (lines []*cofferv1.PricedLine, flags string) {
 			flags += fmt.Sprintf(" --shipping %s=%d", lineIDs[l], r.price())
 		} else {
 			flags += fmt.Sprintf(" --item %s=%d/%d", lineIDs[l], r.price(), r.units)
+		}
+	}
+
+	for l, n := range e.drops {
+		if n > 0 && !e.unnamed {
+			heir := lines[len(lines)-1]
+			heir.Replaces = append(heir.Replaces, lineIDs[l])
+			flags += fmt.Sprintf(" --replaces %s=%s", heir.GetLineId(), lineIDs[l])
 		}
 	}
 	return lines, flags

@@ -22,6 +22,8 @@ const (
 type till struct {
 	// last is the highest revision, and offer the price of what it adds while it can be paid.
 	last, offer int
+	// drops is the paid units that the last revision leaves out.
+	drops [cartLines]int
 	// sold has the price of each revision before all returns.
 	sold     [maxRevision + 1]int
 	payments [maxPayment + 1]int
@@ -69,7 +71,8 @@ func (t *till) record(e event, got answer, v view) {
 	switch e.kind {
 	case holds:
 		t.last, t.offer = e.revision, e.cart.price()
-		t.sold[e.revision] = t.sold[1] + t.offer
+		t.drops = e.drops
+		t.sold[e.revision] = t.sold[1] + t.offer - v.table.dropped(e).price()
 	case releases:
 		t.offer = 0
 	case waits:
@@ -144,6 +147,12 @@ func (t *till) complete(e event, v view) (_ event, possible bool) {
 	switch e.kind {
 	case holds:
 		e.revision = t.last + 1
+		for l, n := range e.drops {
+			if n > v.table[l].units {
+				return e, false
+			}
+		}
+
 		isFirst := t.last == 0 && e.cart[hat].units == 0
 		return e, isFirst || v.paid == 1 && e.revision <= maxRevision
 	case pays:
@@ -158,7 +167,7 @@ func (t *till) complete(e event, v view) (_ event, possible bool) {
 		}
 
 		// A return that states an amount cannot be refused, and would wait.
-		if fits := e.goodwill <= v.table.money() && e.units[socks] <= v.table[socks].units; !fits && e.amount > 0 {
+		if fits := e.goodwill <= v.table.money() && e.units[socks] <= v.table[socks].units && !t.blocks(e); !fits && e.amount > 0 {
 			return e, false
 		}
 

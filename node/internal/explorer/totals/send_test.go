@@ -201,7 +201,7 @@ func (p *product) hold(e event) {
 		flags += fmt.Sprintf(" --benefit %s,code=%s,type=%s,%s=%d", keys[k], b.GetCode(), typeNames[k], measure, amount)
 	}
 
-	lines, lineFlags := pricedLines(e.cart)
+	lines, lineFlags := pricedLines(e)
 	request.Lines = lines
 	call(p, p.orders.HoldOrder, request, "order hold o --net --currency", currency, "--revision", e.revision,
 		when(e.amount != 0, "--total", e.amount), lineFlags, flags)
