@@ -188,7 +188,7 @@ components:
         - {const: coffer.job.settled.v1, description: "The job's actual cost was paid from its hold."}
         - {const: coffer.limit.threshold_reached.v1, description: "A subject reached one of a limit's alert percentages for the first time in a period. The Milestone names the order or job that raised the usage, whose attributes identify the subject."}
         - {const: coffer.order.owed.v1, description: "What an order owes its customer has changed. amount_minor is the new amount, and is absent once nothing is owed."}
-        - {const: coffer.order.paid.v1, description: "A commit of the whole order, a payment or a fact bought a revision. A paid edit is another event."}
+        - {const: coffer.order.paid.v1, description: "A commit of the whole order, a payment or a fact bought a revision, perhaps with too little money, so read its verdict. A paid edit is another event."}
         - {const: coffer.order.refund_undone.v1, description: "A RefundOrder was undone. A share that can be taken back only later follows in an event of its own."}
         - {const: coffer.order.refunded.v1, description: "A RefundOrder other than a payout was applied. A share that can return only later follows in an event of its own."}
         - {const: coffer.order.released.v1, description: "ReleaseOrder ended an unpaid order. Expiry and the release of an edit have only reservation events."}
@@ -271,6 +271,10 @@ components:
         amount_minor: {type: string, description: "The amount of a payment, also of the one that has paid an order, or what an order owes."}
         currency: {type: string, description: "The currency of amount_minor and total_minor."}
         total_minor: {type: string, description: "The total of the revision that was paid, if it states one."}
+        verdict:
+          description: For the type coffer.order.paid.v1, the order's verdict at that moment. Ship only if it is SHIP. Reservations have none.
+          type: string
+          enum: [UNPAID, SHIP, UNDERPAID, OVERPAID, REFUNDED, REVIEW]
         benefits:
           description: Each Benefit with the amount that the revision states, or that the refund or its undo has moved. A sink's budgets select by this list, which is empty for a payment.
           type: array

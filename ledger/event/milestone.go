@@ -26,6 +26,8 @@ type Milestone struct {
 	Currency string
 	// Total is that of the revision that OrderPaid announces, if it states one.
 	Total *int64
+	// Verdict is that of the order when OrderPaid was written. It is zero for reservations, and before format 11.
+	Verdict ledger.Verdict
 	// Benefits holds what each benefit of an order's revision costs, or what a refund or its undo has moved.
 	Benefits    []ledger.BenefitAmount
 	Correlation string
@@ -103,6 +105,20 @@ func (m *Milestone) subject() string {
 	return "orders/" + url.PathEscape(m.Order)
 }
 
+// verdictNames has the name of each verdict in a payload.
+var verdictNames = [...]string{
+	ledger.VerdictUnpaid: "UNPAID", ledger.VerdictShip: "SHIP", ledger.VerdictUnderpaid: "UNDERPAID",
+	ledger.VerdictOverpaid: "OVERPAID", ledger.VerdictRefunded: "REFUNDED", ledger.VerdictReview: "REVIEW",
+}
+
+// parseVerdict returns the verdict of a name. One that a later release has added needs a person.
+func parseVerdict(name string) ledger.Verdict {
+	if i := slices.Index(verdictNames[:], name); i >= 0 {
+		return ledger.Verdict(i)
+	}
+	return ledger.VerdictReview
+}
+
 // milestoneData is version 1 of a milestone's payload.
 type milestoneData struct {
 	Tenant        string        `json:"tenant"`
@@ -114,6 +130,7 @@ type milestoneData struct {
 	Amount        int64         `json:"amount_minor,omitempty,string"`
 	Currency      string        `json:"currency,omitempty"`
 	Total         *int64        `json:"total_minor,omitempty,string"`
+	Verdict       string        `json:"verdict,omitempty"`
 	Benefits      []benefitData `json:"benefits"`
 	CorrelationID string        `json:"correlation_id,omitempty"`
 	Order         *Order        `json:"order,omitempty"`
@@ -139,6 +156,7 @@ func (e *Event) payload() (data any, correlation string) {
 		PaymentID: m.Payment, RefundID: m.Refund, Amount: m.Amount, Currency: m.Currency, Total: m.Total, Resent: m.Resent,
 		Benefits: make([]benefitData, len(m.Benefits)), CorrelationID: m.Correlation, Order: e.Order, LimitAlert: m.LimitAlert,
 	}
+	d.Verdict = verdictNames[m.Verdict]
 	for i, b := range m.Benefits {
 		d.Benefits[i] = benefitData{BenefitKey: b.Benefit, Budget: b.Budget.String(), Currency: b.Currency, Amount: b.Amount}
 	}
@@ -154,7 +172,7 @@ func (v *envelope) milestone(at Position, when time.Time) (*Event, error) {
 	m := &Milestone{
 		Kind: milestoneKind(v.Type), Sequence: d.Sequence, Order: d.OrderID, Revision: d.Revision, Payment: d.PaymentID,
 		Refund: d.RefundID, Amount: d.Amount, Currency: d.Currency, Correlation: d.CorrelationID, LimitAlert: d.LimitAlert,
-		Total: d.Total, Resent: d.Resent,
+		Total: d.Total, Verdict: parseVerdict(d.Verdict), Resent: d.Resent,
 	}
 	for _, b := range d.Benefits {
 		m.Benefits = append(m.Benefits, ledger.BenefitAmount{

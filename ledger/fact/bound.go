@@ -20,7 +20,7 @@ var paymentOutcomes = map[Kind]revision.Outcome{
 // Message returns what the fact tells its order's history, and false if it tells it nothing.
 func (f *Fact) Message() (revision.Message, bool) {
 	outcome, ok := paymentOutcomes[f.Kind]
-	if !ok || len(f.Lines) > 0 {
+	if !ok || len(f.Lines) > 0 || f.isPaidPart() {
 		return revision.Message{}, false
 	}
 	m := revision.Message{

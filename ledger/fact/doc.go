@@ -37,8 +37,9 @@
 // A fact about an ID that has nothing yet waits for its revision. A fact about reservations moves nothing, and opens a case.
 // So does a stored fact that lists benefits; a new one is refused (manual.go).
 //
-// The ledger has facts of its own. Some pass on the results of registered payments (package payment). The others only
-// open and close the cases of an order: [OfPaidCommit], [OfOrderRefund], [OfGap], [OfDebt] and [OfCollection].
+// The ledger has facts of its own. Some pass on the results of registered payments (package payment), or wait
+// for the other parts of a split payment (part.go). The others only open and close the cases of an order:
+// [OfPaidCommit], [OfOrderRefund], [OfGap], [OfDebt] and [OfCollection].
 //
 // # Charges
 //

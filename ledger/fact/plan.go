@@ -156,6 +156,8 @@ func (p *planner) plan(f *Row) Verdict {
 		return p.planCharge(f)
 	case f.Kind == OrderUnbalanced:
 		return p.planGap(f)
+	case f.isPaidPart():
+		return p.planPaidPart(f)
 	case f.isMisdirected():
 		return p.planMisdirected(f)
 	case len(f.Lines) > 0:

@@ -37,6 +37,22 @@ func announcePaid(o *Order, c *ledger.Command, number uint64) {
 	announce(o, c, m)
 }
 
+// addVerdict gives the order's verdict to each announcement of a payment among the milestones of a command. shown is the
+// command's view of the order, or nil.
+//
+// A payment of 1.00 buys a cart of 90.00, and a warehouse that ships on the event must learn that 89.00 are missing.
+func addVerdict(o *Order, added []event.Milestone, shown *ledger.Order) {
+	for i := range added {
+		switch m := &added[i]; {
+		case m.Kind != event.OrderPaid:
+		case shown != nil && shown.Pending == nil:
+			m.Verdict = shown.Bill.Verdict
+		default:
+			m.Verdict = billOf(o, o.standing()).Verdict
+		}
+	}
+}
+
 // announceRelease announces the pending release if it ends an unpaid revision. That of an edit leaves the order paid.
 func announceRelease(o *Order) {
 	ended := o.History.Started() && !o.History.HasUnpaidRevision()

@@ -29,7 +29,10 @@ func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 		c = c.WithoutReplaces()
 	}
 
+	earlier := len(o.Milestones)
 	res, err := call{Order: o, command: o.interpret(c), digest: c.CartDigest(), tx: tx}.run()
+	addVerdict(o, o.Milestones[earlier:], res.Order)
+
 	if err == nil && c.Op != ledger.OpHoldOrder {
 		o.recordForReconciliation(c, res.Replayed)
 	}

@@ -76,6 +76,22 @@ func (v *View) RefundFacts(next *Payment) (facts []fact.Fact) {
 	return facts
 }
 
+// PartFacts returns the fact of next if it has just become a paid part of a split payment that waits for other parts.
+func (v *View) PartFacts(next *Payment) []fact.Fact {
+	old := v.Find(next.ID)
+	wasPaid := old != nil && old.keepsMoney()
+	waits := next.Parts > 1 && next.keepsMoney() && !next.toldSuccess()
+
+	if wasPaid || !waits || v.Reservations {
+		return nil
+	}
+
+	id := next.factID("", fmt.Sprint(fact.PartSuffix, next.Version))
+	return []fact.Fact{fact.Fact{ID: id, Kind: fact.PaymentSucceeded, Order: next.Order, Ref: next.ID, Correlation: next.Correlation}.Normalize()}
+}
+
+func (p *Payment) keepsMoney() bool { return p.State == Succeeded && !p.isRefunded() }
+
 // undone reports whether the benefits of a refund have been taken back, which is final.
 func (v *View) undone(r *Refund) bool {
 	ofOrder := v.History.Refund(r.ID)

@@ -159,7 +159,9 @@ func (p *Payments) settleAfter(ctx context.Context) func(payment.Change, error) 
 			resume.By.Resent = db.IsResent(ctx)
 			p.exec.DoAll(ctx, []ledger.Command{resume})
 		}
-		if !c.Replayed && len(pay.Facts()) > 0 {
+
+		mayHaveFacts := len(pay.Facts()) > 0 || pay.Parts > 1 && pay.State == payment.Succeeded
+		if !c.Replayed && mayHaveFacts {
 			if err := p.facts.Settle(ctx, pay.Tenant, pay.Order); err != nil {
 				p.log.Debug().Err(err).Str("tenant", pay.Tenant).Str("order", pay.Order).Msg("cannot settle order after payment change; the fact scanner will retry")
 			}

@@ -67,7 +67,7 @@
 //   - bound-payment: A payment is bound to the revision that it names, or the current one (Resolve, bind).
 //   - moved-payment: Until it succeeds, a message that names a higher revision moves it (isChangedBy, move).
 //   - claimed-commit: A success claims a commit that named no payment (claim).
-//   - split-payment: A split payment buys when all its parts have succeeded (partsPaid).
+//   - split-payment: A split payment buys when all its parts have succeeded (partsPaid). A part that waits gets a case.
 //   - pinned-revision: A payment in flight pins its revision; one that waits does not (pins, pinned).
 //   - largest-need: The order holds the most that its current or a pinned revision needs (unneeded).
 //   - final-failure: A final failure ends its revision, unless another payment may buy it (fail).

@@ -40,7 +40,7 @@ func (ps Payments) otherPartBought(p *Payment) bool {
 }
 
 // otherPartStands reports whether the customer is still charged for another part of p's price. Only the last part's success
-// is a fact, so its case must stay for the other 50 when its own 50 have gone back.
+// reports a problem, so its case must stay for the other 50 when its own 50 have gone back.
 func (ps Payments) otherPartStands(p *Payment) bool {
 	return ps.has(p.Revision, func(other *Payment) bool {
 		return other.Outcome == Succeeded && !other.Refunded && p.sharesPrice(other)

@@ -279,7 +279,7 @@ func (s *Store) writePayment(tx kv.Tx, view *payment.View, c *payment.Change, en
 	}
 	schema.Payments.Replace(s.keys, tx, schema.Payments.Footprint(s.keys, old), next, encoded)
 	s.db.MarkChanged(tx, view.Now, next.Tenant, next.Order)
-	for _, f := range append(next.Facts(), view.RefundFacts(next)...) {
+	for _, f := range slices.Concat(next.Facts(), view.RefundFacts(next), view.PartFacts(next)) {
 		if !slices.ContainsFunc(oldFacts, func(o fact.Fact) bool { return o.ID == f.ID }) {
 			f.By, f.Resent = by.Person, by.Resent
 			if err := s.facts.SubmitInternal(tx, view.Now, f); err != nil {

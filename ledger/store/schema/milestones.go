@@ -58,6 +58,15 @@ func (m *Milestones) Add(tenant string, added ...event.Milestone) {
 	m.AddOfOrder(&order.Row{Tenant: tenant}, added...)
 }
 
+// DropVerdicts leaves out what nodes cannot decode before format 11.
+func (m *Milestones) DropVerdicts() {
+	for _, milestones := range m.byStream {
+		for i := range milestones {
+			milestones[i].Verdict = 0
+		}
+	}
+}
+
 // IsEmpty reports whether no milestone has been added.
 func (m *Milestones) IsEmpty() bool { return len(m.byStream) == 0 }
 
@@ -107,9 +116,13 @@ const milestoneTotal tag = 100
 // milestoneResent follows the total, and marks the milestone of a resent call (format 8).
 const milestoneResent tag = 101
 
+// milestoneVerdict follows that mark, and tags the verdict of a paid order (format 11).
+const milestoneVerdict tag = 102
+
 func (e *enc) milestone(m *event.Milestone) {
 	e.tagged(milestoneTotal, m.Total != nil, func() { e.svarint(*m.Total) })
 	e.mark(milestoneResent, m.Resent)
+	e.tagged(milestoneVerdict, m.Verdict != 0, func() { e.uvarint(uint64(m.Verdict)) })
 	e.uvarint(uint64(m.Kind))
 	e.uvarint(m.Sequence)
 	e.str(m.Order)
@@ -157,11 +170,13 @@ func DecodeMilestones(v []byte) (all []event.Milestone, at time.Time, err error)
 		var total *int64
 		d.tagged(milestoneTotal, func() { total = new(d.svarint()) })
 		resent := d.mark(milestoneResent)
+		var verdict ledger.Verdict
+		d.tagged(milestoneVerdict, func() { verdict = ledger.Verdict(d.bounded(uint64(ledger.VerdictReview))) })
 
 		m := event.Milestone{
 			Kind: event.MilestoneKind(d.bounded(uint64(event.OrderOwed))), Sequence: d.uvarint(), Order: d.str(),
 			Revision: d.uvarint(), Payment: d.str(), Refund: d.str(), Amount: d.svarint(), Currency: d.str(),
-			Correlation: d.str(), Total: total, Resent: resent,
+			Correlation: d.str(), Total: total, Verdict: verdict, Resent: resent,
 		}
 		for range d.bounded(2 * order.MaxBenefits) {
 			m.Benefits = append(m.Benefits, d.benefitAmount(tenant))

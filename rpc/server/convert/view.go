@@ -203,6 +203,7 @@ func milestoneMessage(e *event.Event) *cofferv1.Milestone {
 	m := &cofferv1.Milestone{
 		Time: Timestamp(e.Time), OrderId: from.Order, Revision: from.Revision, PaymentId: from.Payment,
 		RefundId: from.Refund, AmountMinor: from.Amount, TotalMinor: from.Total, CorrelationId: from.Correlation,
+		Verdict: orderVerdicts.To(from.Verdict),
 	}
 	if a := from.LimitAlert; a != nil {
 		m.LimitAlert = &cofferv1.LimitAlert{

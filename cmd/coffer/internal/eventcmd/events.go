@@ -240,6 +240,9 @@ func printMilestone(c *cli.Context, e *cofferv1.Event) {
 	for _, b := range m.GetBenefits() {
 		words = append(words, b.GetBenefitKey()+" "+terminal.Money(b.GetAmountMinor(), b.GetCurrency()))
 	}
+	if verdict := m.GetVerdict(); verdict != cofferv1.OrderVerdict_ORDER_VERDICT_UNSPECIFIED {
+		words = append(words, strings.TrimPrefix(verdict.String(), "ORDER_VERDICT_"))
+	}
 	printEventLine(c, e, terminal.Timestamp(m.GetTime()), words)
 }
 

@@ -38,7 +38,7 @@
 //	outcome                       prints whether the last command was accepted
 //	balances [NAME...]            prints balances
 //	cases                         prints the open cases
-//	events ORDER                  prints the events of a whole order
+//	events ORDER [verdicts]       prints the events of a whole order, and perhaps their verdicts
 //	lines ORDER                   prints who has paid for its priced lines, in minor units
 //	resend ORDER                  resends the hold of the last cart for an order, as after a restore
 //

@@ -2,6 +2,7 @@ package scripts
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -125,8 +126,12 @@ func showLines(n *node, args []string) error {
 }
 
 func showEvents(n *node, args []string) error {
+	describe := describeMilestone
+	if len(args) == 2 && args[1] == "verdicts" {
+		describe, args = describeVerdict, args[:1]
+	}
 	if len(args) != 1 {
-		return errors.New("usage: events ORDER")
+		return errors.New("usage: events ORDER [verdicts]")
 	}
 
 	filter := &event.Filter{Tenant: tenant, Types: event.MilestoneTypes()}
@@ -141,7 +146,7 @@ func showEvents(n *node, args []string) error {
 
 			for _, e := range page.Events {
 				if e.Milestone.Order == args[0] {
-					n.printf("%s", describeMilestone(e))
+					n.printf("%s", describe(e))
 				}
 			}
 		}
@@ -163,6 +168,16 @@ func describeMilestone(e *event.Event) string {
 	kind := strings.TrimSuffix(strings.TrimPrefix(e.Type(), "coffer."), ".v1")
 	heading := fmt.Sprintf("%s revision %d %s", kind, m.Revision, cmp.Or(m.Refund, m.Payment))
 	return list(strings.TrimSpace(heading), items)
+}
+
+// describeVerdict adds the verdict that the event's JSON has, if any.
+func describeVerdict(e *event.Event) string {
+	var sent struct{ Data struct{ Verdict string } }
+	text, err := json.Marshal(e)
+	if err = cmp.Or(err, json.Unmarshal(text, &sent)); err != nil {
+		return err.Error()
+	}
+	return describeMilestone(e) + "; verdict " + cmp.Or(sent.Data.Verdict, "none")
 }
 
 func wait(n *node, args []string) error {
