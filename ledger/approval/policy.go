@@ -130,10 +130,18 @@ func (r *Rule) appliesTo(req *Request) bool {
 
 // governs reports whether the rule is for the command's operation.
 func (r *Rule) governs(c *ledger.Command) bool {
-	// A rule for LIMIT guards a code's change from 10 % to 90 %, so it also guards that change of the code's campaign.
-	changesCodes := c.Op == ledger.OpUpdate && c.ChangesDiscount()
+	// 10 % become 90 % by an update of the campaign, or of a code's payload. A rule for either operation guards both ways.
+	isUpdate := c.Op == ledger.OpUpdate || c.Op == ledger.OpLimit
+	changesDiscount := isUpdate && c.Changes&ledger.ChangeDiscount != 0
+	guardsDiscounts := r.Op == ledger.OpUpdate || r.Op == ledger.OpLimit
 
-	return r.Op == c.Op || r.Op == c.ApprovedAs() || r.Op == ledger.OpLimit && changesCodes
+	return r.Op == c.Op || r.Op == c.ApprovedAs() || changesDiscount && guardsDiscounts
+}
+
+// GuardsDiscounts reports whether a change of a discount in a currency needs approval, whoever makes it.
+func (p *Policy) GuardsDiscounts(currency string) bool {
+	update := ledger.Command{Op: ledger.OpUpdate, Changes: ledger.ChangeDiscount}
+	return p.Approvals(&Request{Command: update, Currency: currency}) > 0
 }
 
 // ruleFor returns the combination of all rules that apply to the request, or nil if it needs no approval.

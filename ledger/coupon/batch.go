@@ -246,10 +246,12 @@ func (b *Batch) NewCode(now time.Time, id string, row Row) *Code {
 	return &Code{Budget: b.Budget, ID: id, Text: row.Text, Kind: Unique, State: Pending, Terms: b.Terms, Holder: row.Customer, Batch: b.ID, Line: row.Line, Created: now, Version: 1}
 }
 
-// Activate returns a copy of the pending code c in state IN_STOCK, or ACTIVE if it cannot be claimed.
-func Activate(now time.Time, c Code) *Code {
+// Activate returns a copy of the pending code c in state IN_STOCK, or ACTIVE if it cannot be claimed. Only a code with a
+// holder needs its budget.
+func Activate(now time.Time, c Code, budget *ledger.Budget) *Code {
 	if c.State = InStock; c.Holder != "" {
-		c.State, c.Assigned = Active, now
+		c.State = Active
+		c.assignAt(now, budget)
 	}
 	c.restock(c.NoClaims)
 	return &c

@@ -65,7 +65,7 @@ type Terms struct {
 	ClaimLimit int64
 	// Events enables publishing an event when the code is claimed, is issued or expires.
 	Events bool
-	// Payload is opaque data for the pricing engine.
+	// Payload is a [Discount], or data for the shop's own pricing.
 	Payload string
 	// Fold makes PerCustomer compare customers as ledger.Limit.Fold does.
 	Fold bool
@@ -91,7 +91,8 @@ type Code struct {
 	Kind  Kind
 	State State
 	Terms
-	// Holder is the only customer who may redeem the code, or empty. Assigned is when the code was given to Holder.
+	// Holder is the only customer who may redeem the code, or empty. Assigned is when the code was given to Holder, or
+	// the later start from which ValidFor runs.
 	Holder   string
 	Assigned time.Time
 	Claim    Claim
@@ -126,6 +127,16 @@ func (c *Code) Masked() string {
 		return c.Text
 	}
 	return Mask(c.Text)
+}
+
+// assignAt records that the code gets its holder now. budget is the one that pays for it.
+//
+// A coupon for 7 days is claimed 10 days before its sale starts. It must not expire unused, so its days begin with the sale.
+func (c *Code) assignAt(now time.Time, budget *ledger.Budget) {
+	c.Assigned = now
+	if c.ValidFor > 0 {
+		c.Assigned = ledger.Later(now, ledger.Later(c.Starts, budget.Policy.Starts))
+	}
 }
 
 // Expires returns the code's expiry time, or zero if it has none yet.

@@ -37,6 +37,8 @@ type ClaimRequest struct {
 	Budget   ledger.BudgetID
 	Customer string
 	Claim
+	// LacksFunds says that the budget was never funded, or has spent all its funds. A repeated claim is still answered.
+	LacksFunds bool
 }
 
 // Check validates the request's fields.
@@ -60,7 +62,13 @@ func CheckClaimable(now time.Time, b *ledger.Budget) *ledger.Rejection {
 
 // Assign returns a copy of c with the request's customer as its holder. The code c is in stock, or nil if the stock is
 // empty. earlierClaims is the number of codes that the customer has already claimed from the budget.
-func Assign(now time.Time, r *ClaimRequest, c *Code, earlierClaims int) (*Code, *ledger.Rejection) {
+func Assign(now time.Time, r *ClaimRequest, c *Code, budget *ledger.Budget, earlierClaims int) (*Code, *ledger.Rejection) {
+	if r.LacksFunds {
+		return nil, &ledger.Rejection{
+			Code: ledger.InsufficientBudget, Field: "budget", Value: r.Budget.String(),
+			Message: "has no funds, so its coupons cannot be used", Instead: "fund the campaign, and claim again",
+		}
+	}
 	if c == nil {
 		return nil, &ledger.Rejection{Code: ledger.OutOfStock, Field: "budget", Value: r.Budget.String(), Message: "has no codes in stock"}
 	}
@@ -71,7 +79,8 @@ func Assign(now time.Time, r *ClaimRequest, c *Code, earlierClaims int) (*Code, 
 		}
 	}
 	next := *c
-	next.State, next.Holder, next.Assigned, next.Claim = Active, r.Customer, now, r.Claim
+	next.State, next.Holder, next.Claim = Active, r.Customer, r.Claim
+	next.assignAt(now, budget)
 	return &next, nil
 }
 

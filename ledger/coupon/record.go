@@ -103,7 +103,7 @@ func (r *Record) Apply(now time.Time, id string, b *ledger.Budget, old *Code) (*
 		Claim: Claim{Key: r.ClaimKey}, Batch: r.Batch, Created: now, Version: 1, Origin: r.origin(), Paused: r.Paused,
 	}
 	if c.Holder != "" {
-		c.Assigned = now
+		c.assignAt(now, b)
 	}
 	if c.State == Revoked {
 		c.Reason = "imported as revoked"

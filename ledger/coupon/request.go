@@ -208,7 +208,7 @@ func Create(now time.Time, r *Request, id, text string, b *ledger.Budget, existi
 		return nil, false, Exists("code", e)
 	}
 	if r.Holder != "" {
-		c.Assigned = now
+		c.assignAt(now, b)
 	}
 	return c, false, cmp.Or(c.checkNew(now), checkBudget(now, b, kind))
 }

@@ -44,6 +44,10 @@
 //   - cart-reloads: An unchanged cart writes nothing, unless it renews its holds. (isReload, RenewedEnd)
 //   - cart-terms: A change of a code applies at once, although nodes remember its terms. The store sees to that.
 //   - promotion-terms: A code without a payload gives its campaign's discount, for the goods that tags select. (package pricing)
+//   - promotion-payloads: A payload amends its campaign's discount, under the same approvals. (package discount)
+//   - promotion-unannounced: A cart names no sale that is frozen or not funded. (package pricing)
+//   - claimed-coupons: A claimed coupon is usable, and shows its true end. (package coupon)
+//   - paid-event: The event of a payment has the order's verdict. (addVerdict)
 //   - promotion-choice: All discounts that combine apply, and one other. (package pricing)
 //   - promotion-automatic: A sale applies unless the cart declines it. One that cannot pay is refused, unless the order holds it.
 //   - promotion-upgrade: The code of a launch from before store format 9 keeps its payload.

@@ -40,8 +40,8 @@ type tenantChanges struct {
 	counts map[string]uint64
 }
 
-// TenantChanges returns a number that grows whenever this Store has changed or funded one of a tenant's automatic campaigns,
-// or has locked out a guesser. It reads nothing, and so does not know the changes of other nodes.
+// TenantChanges returns a number that grows whenever this Store has changed one of a tenant's automatic campaigns, has funded
+// any campaign, or has locked out a guesser. It reads nothing, and so does not know the changes of other nodes.
 func (s *Store) TenantChanges(tenant string) uint64 {
 	s.tenantChanges.mu.RLock()
 	defer s.tenantChanges.mu.RUnlock()
@@ -50,7 +50,12 @@ func (s *Store) TenantChanges(tenant string) uint64 {
 
 // countCommand counts a command that has been committed. budget is nil unless the command has changed one.
 func (t *tenantChanges) countCommand(c *ledger.Command, budget *ledger.Budget) {
-	if budget == nil || !budget.Policy.Automatic && !c.ChangesDiscount() {
+	if budget == nil {
+		return
+	}
+
+	fundsCampaign := c.Op == ledger.OpFund && budget.Kind != ledger.KindWallet
+	if !budget.Policy.Automatic && !c.ChangesDiscount() && !fundsCampaign {
 		return
 	}
 

@@ -61,6 +61,8 @@ type CodeCheck struct {
 	Held int64
 	// CampaignDiscount is the discount of the code's budget; see [ledger.Policy].
 	CampaignDiscount string
+	// CampaignEnds is when that budget ends, or zero.
+	CampaignEnds time.Time
 	// Used is the number of the code's uses, or 0 if [CodeQuery.Count] excludes the code.
 	Used int64
 	// CardEnds is when the credits of a gift card expire, or zero.
@@ -228,7 +230,7 @@ func (b *batch) checkCode(c ledger.Command, want ledger.CodeType, count UseCount
 		}
 	}
 	check.Currency, check.Available = c.Currency, max(0, before.Total.Available+own)
-	check.CampaignDiscount = before.Policy.Discount
+	check.CampaignDiscount, check.CampaignEnds = before.Policy.Discount, before.Policy.Ends
 	code := check.Code
 	if !code.StateAt(b.now).Live() || code.Suspended() || before.State != ledger.BudgetOpen {
 		check.Available = held // the order keeps its hold, but cannot raise it

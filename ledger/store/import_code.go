@@ -43,6 +43,9 @@ func (m *importer) planCode(r kv.Reader, record coupon.Record) (importStep, erro
 		if err := m.decideCode(c, budget); err != nil {
 			return err
 		}
+		if err := m.checkPayload(c, budget); err != nil {
+			return err
+		}
 		m.putCode(c, out)
 		m.countNewCard(c)
 
@@ -53,6 +56,20 @@ func (m *importer) planCode(r kv.Reader, record coupon.Record) (importStep, erro
 		out.noteKept(m.keptOfCode(c)...)
 		return nil
 	}, err
+}
+
+// checkPayload rejects a record that would change the discount of a coupon without the approval that this needs.
+func (m *importer) checkPayload(c *codeImport, campaign *ledger.Budget) error {
+	keepsPayload := c.next.Payload == "" || c.old != nil && c.old.Payload == c.next.Payload
+	if keepsPayload || c.next.Kind == coupon.GiftCard {
+		return nil
+	}
+
+	policy, err := m.review.LoadPolicy(m.req.Tenant)
+	if err != nil {
+		return err
+	}
+	return coupons.CheckNewPayload(policy, campaign, c.next.Payload)
 }
 
 // countNewCard notes a code that may make an existing wallet a gift card.

@@ -130,7 +130,7 @@ func (v *visit) previewDiscount(form *confirmation, b *cofferv1.Budget) ([]field
 		return nil, err
 	}
 
-	form.Summary = slices.Concat(form.Summary, rivals, overrideSummary(overrides, b.GetCurrency()), []labeledText{{"Reason", v.arg("reason")}})
+	form.Summary = slices.Concat(form.Summary, rivals, overrideSummary(overrides, b), []labeledText{{"Reason", v.arg("reason")}})
 	form.Notes = append(form.Notes, checkoutNotes(m.GetDiscount())...)
 	if removes {
 		form.Notes = append(form.Notes, "HoldCart will refuse the codes that have no discount of their own. A checkout can still price them and call HoldOrder.")
@@ -172,14 +172,14 @@ func (v *visit) previewOffer(form *confirmation, m *cofferv1.UpdateBudgetRequest
 	return nil
 }
 
-// overrideSummary names the codes that do not follow their campaign's discount.
-func overrideSummary(o launch.Overrides, currency string) []labeledText {
+// overrideSummary names the codes whose payloads amend their campaign's discount.
+func overrideSummary(o launch.Overrides, campaign *cofferv1.Budget) []labeledText {
 	var shared, batches []string
 	for _, c := range o.Shared {
-		shared = append(shared, c.GetCode()+" ("+discountText(c.GetTerms().GetPayload(), currency)+")")
+		shared = append(shared, c.GetCode()+" ("+discountText(c.GetTerms().GetPayload(), campaign)+")")
 	}
 	for _, b := range o.Batches {
-		batches = append(batches, b.GetBatchId()+" ("+discountText(b.GetTerms().GetPayload(), currency)+")")
+		batches = append(batches, b.GetBatchId()+" ("+discountText(b.GetTerms().GetPayload(), campaign)+")")
 	}
 	return []labeledText{{"Codes with their own discount", firstNames(shared)}, {"Batches with their own discount", firstNames(batches)}}
 }

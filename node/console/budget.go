@@ -152,7 +152,7 @@ func (d *campaignPage) loadSales(b *cofferv1.Budget) error {
 func (d *campaignPage) Discounts() map[string][]string {
 	all := map[string][]string{}
 	add := func(name string, terms *cofferv1.CodeTerms) {
-		if text := discountText(launch.OwnPayload(terms), d.GetCurrency()); text != "" {
+		if text := discountText(launch.OwnPayload(terms), d.Budget); text != "" {
 			all[text] = append(all[text], name)
 		}
 	}

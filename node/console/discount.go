@@ -18,9 +18,15 @@ import (
 // shippingLabels has the choices of the field for free shipping.
 var shippingLabels = map[bool]string{false: "no", true: "yes"}
 
-// discountText describes a payload, such as "20% off, up to 30.00 BRL". It returns any other payload unchanged.
-func discountText(payload, currency string) string {
-	return cmp.Or(discount.Describe(discount.OfCode(payload, ""), currency), payload)
+// discountText describes what a payload gives in a campaign, such as "20% off, up to 30.00 BRL". It returns a payload that
+// is no discount unchanged.
+func discountText(payload string, b *cofferv1.Budget) string {
+	if payload == "" {
+		return ""
+	}
+
+	own := discount.OfCode(payload, discount.Text(b.GetDiscount()))
+	return cmp.Or(discount.Describe(own, b.GetCurrency()), payload)
 }
 
 // codeDiscountText describes what a code of a campaign gives, if it has the given payload of its own.
@@ -28,9 +34,7 @@ func codeDiscountText(payload string, b *cofferv1.Budget) string {
 	if payload == "" && b.GetDiscount() != nil {
 		return "the campaign's: " + discount.Describe(b.GetDiscount(), b.GetCurrency())
 	}
-
-	own := discount.OfCode(payload, discount.Text(b.GetDiscount()))
-	return cmp.Or(discount.Describe(own, b.GetCurrency()), payload, "none")
+	return cmp.Or(discountText(payload, b), "none")
 }
 
 // payloadField edits a shop's own payload as JSON.
@@ -46,18 +50,26 @@ func (v *visit) discountFields(payload string, b *cofferv1.Budget) []field {
 	fields := []field{
 		{Name: "percent", Label: "Percent off", Hint: "Such as 10 or 12.5", Value: numberInput(d.Percent), Optional: true, Max: 30},
 		amountInput("off", "Or a fixed amount off", "Such as 10.00", d.Amount, b.GetCurrency()),
-		{Name: "shipping", Label: "Or free shipping", Options: []string{"no", "yes"}, Value: shippingLabels[d.FreeShipping], Optional: true},
-		amountInput("minimum", "Minimum purchase", "The price of the goods. Empty: none", d.Minimum, b.GetCurrency()),
-		amountInput("cap", "Cap", "The most that a percentage or free shipping takes off. Empty: none", d.Cap, b.GetCurrency()),
+		{Name: "shipping", Label: "Free shipping", Options: []string{"no", "yes"}, Value: shippingLabels[d.FreeShipping], Optional: true},
+		amountInput("minimum", "Minimum purchase", "The price of the goods. Empty: the campaign's. 0: none", d.Minimum, b.GetCurrency()).orZero(d.NoMinimum),
+		amountInput("cap", "Cap", "The most that the code takes off. Empty: the campaign's. 0: none", d.Cap, b.GetCurrency()).orZero(d.NoCap),
 	}
 	if err != nil && payload != "" || v.r.Form.Has("payload") {
 		fields = []field{payloadField(payload)}
 	}
 
 	if b.GetDiscount() != nil {
-		return folded("Another discount instead of the campaign's", fields...)
+		return folded("Differences from the campaign's discount", fields...)
 	}
 	return fields
+}
+
+// orZero shows 0 in a field for an amount, if that is stated.
+func (f field) orZero(isZero bool) field {
+	if isZero {
+		f.Value = "0"
+	}
+	return f
 }
 
 // payloadArg returns the payload that the form's discount fields describe, or "" if they are empty.
@@ -73,12 +85,23 @@ func (v *visit) payloadArg(currency string) (string, error) {
 	var errs [4]error
 	d.Percent, errs[0] = parsePercentOff(v.arg("percent"))
 	d.Amount, errs[1] = v.optionalAmountArg("off", "The amount off", currency)
-	d.Minimum, errs[2] = v.optionalAmountArg("minimum", "The minimum purchase", currency)
-	d.Cap, errs[3] = v.optionalAmountArg("cap", "The cap", currency)
+	errs[2] = v.amendAmount(d.SetMinimum, "minimum", "The minimum purchase", currency)
+	errs[3] = v.amendAmount(d.SetCap, "cap", "The cap", currency)
 	if err := cmp.Or(errs[:]...); err != nil {
 		return "", err
 	}
 	return launch.Payload(d)
+}
+
+// amendAmount passes the amount of a field to set, unless the field is empty.
+func (v *visit) amendAmount(set func(int64), name, label, currency string) error {
+	if v.arg(name) == "" {
+		return nil
+	}
+
+	minor, err := parseAmount(label, v.arg(name), currency)
+	set(minor)
+	return err
 }
 
 // parsePercentOff returns 0 only if the text is empty.
@@ -116,15 +139,15 @@ func discountVersion(payload string) field {
 //
 // A discount is saved as a whole. If somebody has lowered the cap from 30 to 10 since the form was opened, a new minimum
 // would bring the 30 back, so the form is refused.
-func (v *visit) changedPayload(current, currency string) (string, error) {
-	payload, err := v.payloadArg(currency)
+func (v *visit) changedPayload(current string, b *cofferv1.Budget) (string, error) {
+	payload, err := v.payloadArg(b.GetCurrency())
 	if err != nil || payload == current { // a form may be sent twice
 		return payload, err
 	}
 
 	version := discountVersion(current)
 	if stale := v.r.Form.Has(version.Name) && v.arg(version.Name) != version.Value; stale {
-		now := cmp.Or(discountText(current, currency), "none")
+		now := cmp.Or(discountText(current, b), "none")
 		return "", formError("Somebody has changed the discount since you opened this form. It is now: " + now + ". Go back to the code, and choose Change again.")
 	}
 	return payload, nil

@@ -1,8 +1,8 @@
 // Package discount checks, stores and describes what a campaign or a code takes off a cart. It is pure, and package
 // rpc/server/internal/pricing applies the result.
 //
-// A discount has three forms. The API has a message. A campaign stores the message as text. A code may have a payload
-// instead, which is older, and can express only a percentage, an amount or free shipping, with a minimum and a cap.
+// A discount has three forms. The API has a message. A campaign stores the message as text. A code may have a payload,
+// which amends the benefit, the minimum and the cap of its campaign's discount.
 package discount
 
 import (
@@ -16,7 +16,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -202,52 +201,4 @@ func OfCampaign(p *ledger.Policy) *cofferv1.Discount {
 		d.Automatic = p.Automatic
 	}
 	return d
-}
-
-// OfCode returns the discount of a code, given its payload and the text of its campaign's discount. It returns nil if
-// HoldCart cannot price the code.
-func OfCode(payload, campaign string) *cofferv1.Discount {
-	// A payload that is not understood never falls back. {"percent":5,"category":"socks"} must not give the campaign's 20 %.
-	if payload == "" {
-		return Parse(campaign)
-	}
-
-	d, err := coupon.ParseDiscount(payload)
-	if err != nil {
-		return nil
-	}
-
-	// A payload says how much, and the campaign's tags say for what and whom. In a campaign for books, {"percent":40} takes
-	// 24.00 off a novel of 60.00, and nothing off a TV of 1,000.00.
-	tagged := Parse(campaign)
-	return &cofferv1.Discount{
-		Percent: d.Percent, AmountMinor: d.Amount, FreeShipping: d.FreeShipping, MinimumMinor: d.Minimum, CapMinor: d.Cap,
-		Only: tagged.GetOnly(), Except: tagged.GetExcept(), Requires: tagged.GetRequires(),
-	}
-}
-
-// Payload returns the payload that gives a code the same discount, or "" if there is none. d may be nil.
-func Payload(d *cofferv1.Discount) string {
-	// Funders change no price, so a checkout that reads payloads can do without them.
-	if len(d.GetFunders()) > 0 {
-		d = proto.CloneOf(d)
-		d.Funders = nil
-	}
-
-	payload := Text(d)
-	if _, err := coupon.ParseDiscount(payload); err != nil {
-		return ""
-	}
-	return payload
-}
-
-// ShownPayload returns what checks, reads and exports show as the payload of a code, and whether that is its campaign's
-// discount. The arguments are those of OfCode.
-func ShownPayload(payload, campaign string) (shown string, inherited bool) {
-	if payload != "" || campaign == "" {
-		return payload, false
-	}
-
-	shown = Payload(Parse(campaign))
-	return shown, shown != ""
 }

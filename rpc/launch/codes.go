@@ -2,7 +2,6 @@ package launch
 
 import (
 	"context"
-	"encoding/json"
 	"time"
 
 	"connectrpc.com/connect/v2"
@@ -36,8 +35,7 @@ func Payload(d coupon.Discount) (string, error) {
 		return "", InputError("a fixed amount cannot have a cap")
 	}
 
-	payload, err := json.Marshal(d)
-	return string(payload), err
+	return d.Payload(), nil
 }
 
 // Check rejects a discount without a code, and a shared code that another budget has. It only reads.

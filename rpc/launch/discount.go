@@ -3,6 +3,7 @@ package launch
 import (
 	"context"
 
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
 )
@@ -35,10 +36,10 @@ func Unpriced(payload string, d *cofferv1.Discount) string {
 	const consequence = "so HoldCart refuses the code; a checkout can still price it and call HoldOrder"
 
 	switch {
-	case payload == "" && d == nil:
-		return "neither the code nor its campaign has a discount, " + consequence
-	case payload != "" && discount.OfCode(payload, "") == nil:
+	case payload != "" && !coupon.IsDiscount(payload):
 		return "the code's payload is not a discount that Coffer understands, " + consequence
+	case d == nil && discount.OfCode(payload, "") == nil:
+		return "neither the code nor its campaign has a discount, " + consequence
 	}
 	return ""
 }
@@ -50,7 +51,7 @@ type CodesAPI interface {
 	UpdateCode(context.Context, *cofferv1.UpdateCodeRequest) (*cofferv1.UpdateCodeResponse, error)
 }
 
-// Overrides lists the shared codes and batches that do not follow their campaign's discount, because they have a payload.
+// Overrides lists the shared codes and batches whose payloads amend their campaign's discount.
 type Overrides struct {
 	Shared  []*cofferv1.Coupon
 	Batches []*cofferv1.CodeBatch

@@ -165,6 +165,9 @@ func (s *cartService) holdWhatFits(
 			refusals.recordLeftOut(&hold, priced)
 			holder.recordUnmet(hold.Key, priced)
 
+			if err := s.concealUnannounced(ctx, priced); err != nil {
+				return nil, err
+			}
 			res, err := respondToCart(priced, convert.OrderOf(&result))
 			if err != nil {
 				return nil, err

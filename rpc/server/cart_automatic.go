@@ -50,6 +50,13 @@ func (s *cartService) exemptHolder(ctx context.Context, orderID string, offers [
 	return nil
 }
 
+// concealUnannounced keeps shoppers from reading the name of Friday's sale while it awaits its approval or its funds.
+func (s *cartService) concealUnannounced(ctx context.Context, priced *pricing.Priced) error {
+	unannounced, err := s.memory.Unannounced(ctx, tenantOf(ctx), priced.LostCampaigns())
+	priced.Conceal(unannounced)
+	return err
+}
+
 func addOffers(cart *pricing.Cart, offers []memory.Offer) {
 	for _, o := range offers {
 		cart.AddAutomatic(o.Offer)

@@ -12,11 +12,14 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/memory"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 type couponService struct {
 	store   *store.Store
 	codes   *coupons.Store
+	memory  *memory.Memory
 	metrics *metrics
 	rules   rules
 	carts   *cartGates
@@ -166,7 +169,12 @@ func (s *couponService) ListCodes(ctx context.Context, m *cofferv1.ListCodesRequ
 }
 
 func (s *couponService) ListCustomerCodes(ctx context.Context, m *cofferv1.ListCustomerCodesRequest) (*cofferv1.ListCustomerCodesResponse, error) {
-	all, next, err := s.codes.ListHeld(ctx, tenantOf(ctx), m.GetCustomer(), inCodeState(m.GetState()), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	// A checkout shows "my coupons" to whoever it has logged in. A gift card's code is money, so it gets none.
+	readsCards := hasRoleOrIsOperator(ctx, procedures.Readers|procedures.OrderStaff)
+	hasState := inCodeState(m.GetState())
+	isListed := func(v *coupons.View) bool { return hasState(v) && (readsCards || v.Kind != coupon.GiftCard) }
+
+	all, next, err := s.codes.ListHeld(ctx, tenantOf(ctx), m.GetCustomer(), isListed, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +182,20 @@ func (s *couponService) ListCustomerCodes(ctx context.Context, m *cofferv1.ListC
 	if err != nil {
 		return nil, err
 	}
+
+	if hasRoleOrIsOperator(ctx, checkoutRole) {
+		revealCoupons(codes, all)
+	}
 	return &cofferv1.ListCustomerCodesResponse{Coupons: codes, NextPageToken: next}, nil
+}
+
+// revealCoupons gives the messages of some codes their whole texts, except those of gift cards.
+func revealCoupons(messages []*cofferv1.Coupon, codes []coupons.View) {
+	for i, m := range messages {
+		if codes[i].Kind != coupon.GiftCard {
+			m.Code, m.Masked = codes[i].Text, false
+		}
+	}
 }
 
 // inCodeState returns a filter that accepts the codes in the given state, or all codes if the state is unspecified.
@@ -185,7 +206,7 @@ func inCodeState(state cofferv1.CodeState) func(*coupons.View) bool {
 }
 
 func (s *couponService) ClaimCode(ctx context.Context, m *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {
-	return claimResponse(s.codes.Claim(ctx, convert.ClaimOf(tenantOf(ctx), m))[0])
+	return claimResponse(s.claim(ctx, convert.ClaimOf(tenantOf(ctx), m))[0])
 }
 
 func (s *couponService) ClaimCodes(ctx context.Context, m *cofferv1.ClaimCodesRequest) (*cofferv1.ClaimCodesResponse, error) {
@@ -201,10 +222,26 @@ func (s *couponService) ClaimCodes(ctx context.Context, m *cofferv1.ClaimCodesRe
 		reqs, indexes = append(reqs, convert.ClaimOf(tenantOf(ctx), claim)), append(indexes, i)
 	}
 
-	for n, claimed := range s.codes.Claim(ctx, reqs...) {
+	for n, claimed := range s.claim(ctx, reqs...) {
 		results[indexes[n]] = s.claimResult(claimed)
 	}
 	return &cofferv1.ClaimCodesResponse{Results: results}, nil
+}
+
+// claim makes some claims. Their transaction reads no funds, because every order of the campaign would conflict with it.
+func (s *couponService) claim(ctx context.Context, reqs ...coupon.ClaimRequest) []coupons.Claimed {
+	var campaigns []string
+	var valid []*coupon.ClaimRequest
+	for i := range reqs {
+		if req := &reqs[i]; req.Check() == nil {
+			campaigns, valid = append(campaigns, req.Budget.String()), append(valid, req)
+		}
+	}
+
+	for i, lacksFunds := range s.memory.LackFunds(ctx, tenantOf(ctx), campaigns) {
+		valid[i].LacksFunds = lacksFunds
+	}
+	return s.codes.Claim(ctx, reqs...)
 }
 
 func (s *couponService) claimResult(c coupons.Claimed) *cofferv1.ClaimResult {

@@ -105,8 +105,7 @@ func (s *couponService) answerCheck(ctx context.Context, q store.CodeQuery, chec
 	code := check.Code
 	res := &cofferv1.CheckCodeResponse{
 		Valid: true, CodeId: code.ID, Kind: convert.CodeKind(code.Kind), Budget: code.Budget.String(), Currency: check.Currency,
-		Payload: code.Payload, ExpireTime: convert.Timestamp(code.Expires()),
-		Decimals: uint32(ledger.Digits(check.Currency)),
+		Payload: code.Payload, Decimals: uint32(ledger.Digits(check.Currency)),
 	}
 	if code.Uses != coupon.Unlimited {
 		res.UsesLeft = new(max(0, code.Uses-check.Used))
@@ -122,6 +121,8 @@ func (s *couponService) answerCheck(ctx context.Context, q store.CodeQuery, chec
 		return res
 	}
 
+	view := coupons.View{Code: *code, CampaignEnds: check.CampaignEnds}
+	res.ExpireTime = convert.Timestamp(view.End())
 	res.Discount = discount.OfCode(code.Payload, check.CampaignDiscount)
 	res.Payload, res.PayloadInherited = discount.ShownPayload(code.Payload, check.CampaignDiscount)
 	return res

@@ -168,7 +168,7 @@ BudgetService ReshardBudget proposer
 // chargeCalls independently lists the calls of each job role.
 const chargeCalls = `
 checkout ReservationService PriceCart HoldCart HoldOrder CommitOrder ReleaseOrder RefundOrder ReversePayment GetOrder Execute Preview Extend
-checkout CouponService CheckCode CheckCodes ClaimCode ClaimCodes
+checkout CouponService CheckCode CheckCodes ListCustomerCodes ClaimCode ClaimCodes
 checkout PaymentService StartPayment ReportPayment RefundPayment GetPayment
 checkout FactService SubmitFacts GetFact
 limiter LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage UpdateLimit

@@ -61,6 +61,7 @@ func (s *Server) registerCampaignServices(deps *Deps, m *metrics, rules rules) {
 	cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{
 		store:   deps.Store,
 		codes:   deps.Store.Coupons,
+		memory:  s.cartService.memory,
 		metrics: m,
 		rules:   rules,
 		carts:   s.carts,

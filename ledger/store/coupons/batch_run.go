@@ -100,7 +100,7 @@ func (s *Store) generate(tx kv.Tx, now time.Time, b *coupon.Batch, n int) error 
 		return err
 	}
 	for _, c := range codes {
-		schema.Codes.Put(s.keys, tx, nil, coupon.Activate(now, *c))
+		schema.Codes.Put(s.keys, tx, nil, coupon.Activate(now, *c, nil))
 	}
 	if b.Done += int64(len(codes)); b.Done == b.Count {
 		s.publish(tx, b.End(now, coupon.Completed))
@@ -142,12 +142,18 @@ func (s *Store) randomCodes(tx kv.Tx, now time.Time, secret *coupon.Secret, b *c
 
 // activate makes up to n uploaded codes usable.
 func (s *Store) activate(tx kv.Tx, now time.Time, b *coupon.Batch, n int) error {
+	budgetRow := tx.Snapshot().Get(s.keys.Budget(b.Budget))
 	codes, more, err := s.nextCodes(tx, b, n)
 	if err != nil {
 		return err
 	}
+	budget, err := awaitBudget(budgetRow, b.Budget)
+	if err != nil {
+		return err
+	}
+
 	for i := range codes {
-		c := coupon.Activate(now, codes[i])
+		c := coupon.Activate(now, codes[i], budget)
 		schema.Codes.Put(s.keys, tx, &codes[i], c)
 		if c.Events && c.Holder != "" {
 			s.publish(tx, c.Note(now, coupon.NoteIssued))

@@ -89,7 +89,10 @@ func (s *Store) start(r kv.Reader, now time.Time, spec *coupon.BatchSpec) (next,
 	if rej != nil {
 		return nil, nil, rej
 	}
-	return next, old, nil
+	if old == nil {
+		err = s.checkNewPayload(r, budget, spec.Terms.Payload)
+	}
+	return next, old, err
 }
 
 // upload stores rows as pending codes of b. If the rows were already uploaded, it only checks that they match.

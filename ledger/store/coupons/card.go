@@ -10,11 +10,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// End returns when the code stops paying, or zero. For a gift card, that is at the latest when its credits expire.
+// End returns when the code stops paying, or zero. That is at the latest when its campaign ends, or when the credits
+// of a gift card expire.
 func (v *View) End() time.Time {
-	own := v.Expires()
-	if own.IsZero() || !v.CardEnds.IsZero() && v.CardEnds.Before(own) {
-		return v.CardEnds
+	own, payer := v.Expires(), ledger.Later(v.CardEnds, v.CampaignEnds) // a code has only one of them
+	if own.IsZero() || !payer.IsZero() && payer.Before(own) {
+		return payer
 	}
 	return own
 }

@@ -25,7 +25,7 @@ type claimTx struct {
 
 	// The remaining fields are reset on each transaction attempt.
 	now      time.Time
-	discount string // of the budget
+	campaign *ledger.Budget
 	// stock holds the codes that can be assigned, in index order. more reports whether the index may have further
 	// codes.
 	stock []*coupon.Code
@@ -56,11 +56,9 @@ func (t *claimTx) run(tx kv.Tx, a kv.Attempt) error {
 	if err != nil {
 		return err
 	}
-	budget, err := awaitBudget(budgetRow, t.budget)
-	if err != nil {
+	if t.campaign, err = awaitBudget(budgetRow, t.budget); err != nil {
 		return err
 	}
-	t.discount = budget.Policy.Discount
 	duplicates, err := t.loadClaims(claimReads)
 	if err != nil {
 		return err
@@ -77,14 +75,14 @@ func (t *claimTx) run(tx kv.Tx, a kv.Attempt) error {
 			return err
 		}
 		v, err := t.s.viewUses(r, t.now, c)
-		v.CampaignDiscount = t.discount
+		v.follow(t.campaign)
 		*duplicates[i] = *v
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	rejectAll := coupon.CheckClaimable(t.now, budget)
+	rejectAll := coupon.CheckClaimable(t.now, t.campaign)
 	for _, c := range t.claims {
 		t.decide(tx, c, rejectAll, a.MayHaveCommitted)
 	}
@@ -222,12 +220,13 @@ func (t *claimTx) decide(tx kv.Tx, c *claim, rejectAll *ledger.Rejection, mayHav
 	case t.more:
 		return
 	}
-	next, rej := coupon.Assign(t.now, &c.ClaimRequest, code, len(t.held[c.Customer]))
+	next, rej := coupon.Assign(t.now, &c.ClaimRequest, code, t.campaign, len(t.held[c.Customer]))
 	if rej != nil {
 		c.Err = rej
 		return
 	}
-	c.View, c.assigned = &View{Code: *next, CampaignDiscount: t.discount}, next.ID
+	c.View, c.assigned = &View{Code: *next}, next.ID
+	c.View.follow(t.campaign)
 	t.held[c.Customer] = append(t.held[c.Customer], c.View)
 	t.stock, t.last = t.stock[1:], schema.CodeStock.Key(t.s.keys, code)
 	schema.Codes.Put(t.s.keys, tx, code, next)

@@ -60,8 +60,10 @@ type View struct {
 	Used int64
 	// CardEnds is when the credits of a gift card expire, or zero.
 	CardEnds time.Time
-	// CampaignDiscount is the discount of the code's campaign; see [ledger.Policy]. It may be empty if the code has a payload.
+	// CampaignDiscount is the discount of the code's campaign; see [ledger.Policy].
 	CampaignDiscount string
+	// CampaignEnds is when that campaign ends, or zero.
+	CampaignEnds time.Time
 }
 
 // Create creates a code. If the same request created it before, replayed is true.
@@ -104,10 +106,16 @@ func (s *Store) Create(ctx context.Context, req coupon.Request) (v *View, replay
 			v, err = s.view(tx.Snapshot(), now, c)
 			return err
 		}
+		if inherits(c) && !c.Copied {
+			if err := s.checkNewPayload(tx, budget, c.Payload); err != nil {
+				return err
+			}
+		}
 		if err := s.makeRoom(tx, budget, existing, c); err != nil {
 			return err
 		}
-		v, wrote = &View{Code: *c, CampaignDiscount: budget.Policy.Discount}, true
+		v, wrote = &View{Code: *c}, true
+		v.follow(budget)
 		schema.Codes.Put(s.keys, tx, nil, c)
 		s.publish(tx, c.Note(now, coupon.NoteCreated))
 		if c.Kind != coupon.GiftCard {
@@ -228,11 +236,15 @@ func (s *Store) view(r kv.Reader, now time.Time, c *coupon.Code) (*View, error) 
 		return v, err
 	}
 
-	v.CampaignDiscount, err = s.discountOf(r, c.Budget)
-	return v, err
+	campaign, err := s.readBudget(r, c.Budget)
+	if err != nil {
+		return nil, err
+	}
+	v.follow(campaign)
+	return v, nil
 }
 
-// viewUses is like view, but leaves out the discount of the campaign.
+// viewUses is like view, but leaves out what the code takes from its campaign.
 func (s *Store) viewUses(r kv.Reader, now time.Time, c *coupon.Code) (v *View, err error) {
 	v = &View{Code: *c}
 	v.State = c.StateAt(now)

@@ -10,34 +10,37 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
-// inherits reports whether a code gives the discount of its campaign.
-func inherits(c *coupon.Code) bool { return c.Payload == "" && c.Kind != coupon.GiftCard }
+// inherits reports whether a code takes its discount and its latest end from a campaign.
+func inherits(c *coupon.Code) bool { return c.Kind != coupon.GiftCard }
 
-func (s *Store) discountOf(r kv.Reader, id ledger.BudgetID) (string, error) {
-	campaign, err := awaitBudget(r.Get(s.keys.Budget(id)), id)
-	if err != nil {
-		return "", err
+// follow adds to the view of a coupon what it takes from its campaign.
+func (v *View) follow(campaign *ledger.Budget) {
+	if inherits(&v.Code) {
+		v.CampaignDiscount, v.CampaignEnds = campaign.Policy.Discount, campaign.Policy.Ends
 	}
-	return campaign.Policy.Discount, nil
 }
 
-// addDiscounts completes the views of a page, with one read for each of its campaigns.
-func (s *Store) addDiscounts(ctx context.Context, page []View) error {
-	var campaigns []ledger.BudgetID
+func (s *Store) readBudget(r kv.Reader, id ledger.BudgetID) (*ledger.Budget, error) {
+	return awaitBudget(r.Get(s.keys.Budget(id)), id)
+}
+
+// followCampaigns completes the views of a page, with one read for each of its campaigns.
+func (s *Store) followCampaigns(ctx context.Context, page []View) error {
+	var ids []ledger.BudgetID
 	for i := range page {
-		if c := &page[i].Code; inherits(c) && !slices.Contains(campaigns, c.Budget) {
-			campaigns = append(campaigns, c.Budget)
+		if c := &page[i].Code; inherits(c) && !slices.Contains(ids, c.Budget) {
+			ids = append(ids, c.Budget)
 		}
 	}
 
-	discounts, err := db.ReadEach(ctx, s.db, campaigns, db.MaxPageSize, s.discountOf)
+	campaigns, err := db.ReadEach(ctx, s.db, ids, db.MaxPageSize, s.readBudget)
 	if err != nil {
 		return err
 	}
 
 	for i := range page {
-		if n := slices.Index(campaigns, page[i].Budget); n >= 0 {
-			page[i].CampaignDiscount = discounts[n]
+		if n := slices.Index(ids, page[i].Budget); n >= 0 {
+			page[i].follow(campaigns[n])
 		}
 	}
 	return nil

@@ -68,7 +68,7 @@ func (s *Store) page(ctx context.Context, index schema.Key, keep func(*View) boo
 	if err != nil {
 		return nil, "", err
 	}
-	return page, next, s.addDiscounts(ctx, page)
+	return page, next, s.followCampaigns(ctx, page)
 }
 
 // Stock counts a budget's codes by stored state. Claimed counts the codes that were ever claimed.

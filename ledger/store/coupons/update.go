@@ -45,55 +45,70 @@ func ProposalOf(r *approval.Request) *Proposal {
 	return nil
 }
 
-// update runs an update under the approval rules. decide returns the version of its object and a function that writes
-// the update, which is nil if there is nothing to change.
+// decidedUpdate is an update of a code or a batch that is ready to be written.
+type decidedUpdate struct {
+	// version is that of the code or batch.
+	version uint64
+	// discounted is the campaign of a code whose payload changes, or nil.
+	discounted *ledger.Budget
+	write      func()
+}
+
+// update runs an update under the approval rules. decide returns nil if there is nothing to change.
 func (s *Store) update(
-	ctx context.Context, tenant, name string, ch *coupon.Change, by ledger.Caller,
-	decide func(kv.Tx) (version uint64, write func(), err error),
+	ctx context.Context, tenant, name string, ch *coupon.Change, by ledger.Caller, decide func(kv.Tx) (*decidedUpdate, error),
 ) error {
 	return s.approvals.Change(ctx, func(tx kv.Tx, _ kv.Attempt) (*approval.Request, func() error, error) {
-		version, write, err := decide(tx)
-		if err != nil || write == nil {
+		u, err := decide(tx)
+		if err != nil || u == nil {
 			return nil, nil, err
 		}
 		if ch.Protective() && !by.Proposes {
-			write()
+			u.write()
 			return nil, nil, nil
 		}
+
 		change := schema.EncodeSettings(region.CodeSettings("", ch))
-		request := approval.NewAdministrative(ledger.OpLimit, tenant, "", name, by, version, change)
-		return request, func() error { write(); return nil }, nil
+		request := approval.NewAdministrative(ledger.OpLimit, tenant, "", name, by, u.version, change)
+		if u.discounted != nil {
+			request.Command.Changes, request.Currency = ledger.ChangeDiscount, u.discounted.Currency
+		}
+		return request, func() error { u.write(); return nil }, nil
 	})
 }
 
 // Update changes a code. Orders keep what they hold, even beyond a lowered maximum. Every redemption reads the code's row
 // with a conflict, so none commits under the old terms after Update has returned.
 func (s *Store) Update(ctx context.Context, tenant, id string, ch coupon.Change, by ledger.Caller) error {
-	return s.update(ctx, tenant, codeRequestPrefix+id, &ch, by, func(tx kv.Tx) (uint64, func(), error) {
+	return s.update(ctx, tenant, codeRequestPrefix+id, &ch, by, func(tx kv.Tx) (*decidedUpdate, error) {
 		now := s.db.Now()
 		old, err := s.find(tx, tenant, id)
 		if err != nil {
-			return 0, nil, err
+			return nil, err
 		}
 		next, rej := ch.Apply(now, old)
 		if rej != nil {
-			return 0, nil, rej
+			return nil, rej
 		}
 		settings, err := s.shareChange(tx, ch, old, next)
 		if err != nil || settings == nil && bytes.Equal(schema.EncodeCode(old), schema.EncodeCode(next)) {
-			return 0, nil, err
+			return nil, err
 		}
 		if old.AllRegions && !ch.Protective() {
 			if err := s.limits.CheckOtherRegions(tx.Snapshot(), tenant); err != nil {
-				return 0, nil, err
+				return nil, err
 			}
 		}
 
-		write := func() {
+		u := &decidedUpdate{version: old.Changes + 1}
+		u.write = func() {
 			s.putUpdate(tx, old, next, settings)
 			s.Log(tx, next.Act(now, next.KindOfUpdate(old), by.Person))
 		}
-		return old.Changes + 1, write, nil
+		if inherits(old) && next.Payload != old.Payload {
+			u.discounted, err = s.readBudget(tx.Snapshot(), old.Budget)
+		}
+		return u, err
 	})
 }
 
@@ -108,17 +123,17 @@ func (s *Store) putUpdate(tx kv.Tx, old, next *coupon.Code, settings region.Sett
 
 // UpdateBatch changes a batch. Its codes follow in the background.
 func (s *Store) UpdateBatch(ctx context.Context, tenant, id string, ch coupon.Change, by ledger.Caller) error {
-	return s.update(ctx, tenant, batchRequestPrefix+id, &ch, by, func(tx kv.Tx) (uint64, func(), error) {
+	return s.update(ctx, tenant, batchRequestPrefix+id, &ch, by, func(tx kv.Tx) (*decidedUpdate, error) {
 		old, err := s.findBatch(tx, tenant, id)
 		if err != nil {
-			return 0, nil, err
+			return nil, err
 		}
 		next := *old
 		if rej := next.Update(s.db.Now(), &ch); rej != nil {
-			return 0, nil, rej
+			return nil, rej
 		}
 		if next == *old {
-			return 0, nil, nil
+			return nil, nil
 		}
 
 		act, err := s.batchAct(tx, old, next.KindOfUpdate(old), by.Person)
@@ -126,6 +141,6 @@ func (s *Store) UpdateBatch(ctx context.Context, tenant, id string, ch coupon.Ch
 			schema.CodeBatches.Put(s.keys, tx, old, &next)
 			s.Log(tx, act)
 		}
-		return 1, write, err
+		return &decidedUpdate{version: 1, write: write}, err
 	})
 }

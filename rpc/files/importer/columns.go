@@ -152,7 +152,7 @@ func (f *File) checkFields() error {
 	case f.opt.Kind == Usage && !f.has("code") && !f.has("limit") && len(f.opt.Limits) == 0:
 		return errors.New("it names no codes or limits; pass --limit or --column code=NAME")
 	}
-	return nil
+	return f.checkDiscountColumns()
 }
 
 func (f *File) has(field string) bool {
@@ -207,7 +207,7 @@ func (f *File) columnProblems() (problems []string) {
 
 func (f *File) mappingFlags() string {
 	if f.opt.Kind == Codes {
-		return "--column FIELD=NAME or, if it is for your pricing engine, --payload-column NAME"
+		return "--column FIELD=NAME, such as percent, amount_off or minimum, or, if it is for your pricing engine, --payload-column NAME"
 	}
 	return "--column FIELD=NAME"
 }

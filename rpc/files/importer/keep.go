@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -42,7 +43,7 @@ func (f *File) unstated() (fields []string) {
 		"events":              t.GetEvents(),
 		"fold":                t.GetFold(),
 		"no_claims":           t.GetNoClaims(),
-		"payload":             t.GetPayload() != "" || len(f.payload) > 0,
+		"payload":             t.GetPayload() != "" || len(f.payload) > 0 || f.hasDiscountColumns(),
 		"priority":            false,
 		"kinds":               false,
 		"free":                false,
@@ -70,9 +71,13 @@ func (f *File) payloadKeys(translated bool) (keys []string) {
 		return nil
 	}
 
+	if f.hasDiscountColumns() {
+		return f.discountKeys()
+	}
+
 	// A row that has gained a restriction loses its earlier translation.
 	if f.opt.Translate {
-		keys = slices.Clone(discountMembers)
+		keys = slices.Clone(coupon.DiscountKeys)
 	}
 	for _, i := range f.payload {
 		keys = append(keys, payloadKey(f.Mapping[i].Name))

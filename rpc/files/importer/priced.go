@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -23,7 +24,7 @@ func (f *File) mayEndDiscounts() bool {
 // No call returns the payloads of a list of codes. So a second dry run removes the members of a discount, and the server
 // says whether it has kept others.
 func (f *File) protectDiscounts(ctx context.Context, send Send, items []*item, results []*cofferv1.ImportResult, report *Report) error {
-	req := &cofferv1.ImportRecordsRequest{Update: true, DryRun: true, Keep: f.unstated(), PayloadKeys: discountMembers}
+	req := &cofferv1.ImportRecordsRequest{Update: true, DryRun: true, Keep: f.unstated(), PayloadKeys: coupon.DiscountKeys}
 	var lines []int
 	for i, result := range results {
 		isChanged := result.GetOutcome() == cofferv1.ImportOutcome_IMPORT_OUTCOME_UPDATED

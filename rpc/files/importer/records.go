@@ -124,6 +124,9 @@ func (r *row) parseCode() {
 	r.setMaximum(c)
 	r.offerToClaims(c)
 
+	if r.hasDiscountColumns() {
+		r.readDiscount(c)
+	}
 	translated := r.opt.Translate && r.translate(c)
 	r.noteUnpriced(c)
 	it := r.add(canonical, "code "+coupon.Mask(text), &cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Code{Code: c}})

@@ -1,7 +1,6 @@
 package importer
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"math"
@@ -17,9 +16,6 @@ import (
 
 // translators has a function for each layout whose discounts can become payloads. It takes the cells that it understands.
 var translators = map[string]func(*rules) coupon.Discount{"shopify": shopifyDiscount, "woocommerce": wooDiscount}
-
-// discountMembers lists the members that a translated payload may have.
-var discountMembers = []string{"percent", "amount_minor", "free_shipping", "minimum_minor", "cap_minor"}
 
 var (
 	// restrictionWords matches a heading, in separate lower-case words, whose column may narrow a discount.
@@ -69,7 +65,7 @@ func (r *row) translate(c *cofferv1.CodeRecord) bool {
 			in.refusef("it has a restriction in column %q", cell.heading)
 		}
 	}
-	if err := discount.Check(); err != nil { // it has several kinds, or none
+	if err := discount.Check(); err != nil {
 		in.refusef("%w", err)
 	}
 
@@ -81,8 +77,10 @@ func (r *row) translate(c *cofferv1.CodeRecord) bool {
 		return false
 	}
 
-	payload, _ := json.Marshal(discount) // Check has excluded NaN
-	c.Terms.Payload = string(payload)
+	// The code had its own minimum and no cap in the old system, whatever its campaign has here.
+	discount.SetMinimum(discount.Minimum)
+	discount.SetCap(0)
+	c.Terms.Payload = discount.Payload()
 
 	mayBeRedeemed := c.GetState() == paused || canBeSpent(&cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Code{Code: c}})
 	if mayBeRedeemed {
@@ -93,9 +91,16 @@ func (r *row) translate(c *cofferv1.CodeRecord) bool {
 
 // requireConsent rejects a translation that changes what a code does, unless the options accept that.
 func (r *row) requireConsent(in *rules, d coupon.Discount) {
-	if in.combining != "" && !r.opt.NoCombining {
-		r.failf("column %q lets the code combine with other discounts, but a cart takes only one code with a payload; "+
-			"pass --no-combining to accept that, or remove the row and give the code a campaign of its own with --combines", in.combining)
+	campaign, _ := r.campaign(in.budget) // the check of the records reports a missing budget
+	combined, combines := in.combining != "", campaign.GetDiscount().GetCombines()
+
+	switch {
+	case combined && !combines && !r.opt.NoCombining:
+		r.failf("column %q lets the code combine with other discounts, but the discount of its campaign does not; "+
+			"pass --no-combining to accept that, or remove the row and import it into a campaign with --combines", in.combining)
+	case !combined && combines:
+		r.failf("the code did not combine with other discounts, but the discount of its campaign does; " +
+			"remove the row, and import it into a campaign without --combines")
 	}
 	if d.FreeShipping && !r.opt.AllShipping {
 		r.failf("the export does not say to which countries and rates the code's free shipping is limited; " +

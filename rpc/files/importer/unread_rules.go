@@ -183,17 +183,20 @@ func (f *File) judgeDiscounts(c *unreadColumn) finding {
 
 	isNamed := c.mostly(c.numbers) && discountHeading.MatchString(c.words) && c.zeros < c.filled
 	differ := c.mostly(c.amounts) && c.varies
-	hasPayload := len(f.payload) > 0 || f.opt.Terms.GetPayload() != ""
-	const advice = "put it into the payload with --payload-column NAME"
+	hasPayload := len(f.payload) > 0 || f.opt.Terms.GetPayload() != "" || slices.ContainsFunc(benefitFields, f.has)
+	const advice = "map it with --column percent=NAME or --column amount_off=NAME"
 	return finding{weigh((isNamed || differ) && !hasPayload, isNamed || c.mostly(c.amounts)), "what the codes are worth", advice}
 }
 
 // judgeDiscountTypes stops if 10 % and 10.00 would get the same payload.
 func (f *File) judgeDiscountTypes(c *unreadColumn) finding {
 	isNamed := discountHeading.MatchString(c.words) && typeHeading.MatchString(c.words)
-	holdsTypes := len(f.payload) > 0 && !remarkHeading.MatchString(c.words) && (isNamed || c.mostly(c.discountTypes))
+	holdsTypes := (len(f.payload) > 0 || f.hasDiscountColumns()) && !remarkHeading.MatchString(c.words) && (isNamed || c.mostly(c.discountTypes))
 
-	const advice = "put it into the payload with --payload-column NAME"
+	advice := "put it into the payload with --payload-column NAME"
+	if f.hasDiscountColumns() {
+		advice = "give percentages and amounts a column each, named percent and amount_off"
+	}
 	return finding{weigh(holdsTypes && c.varies, holdsTypes), "the types of the discounts", advice}
 }
 

@@ -15,7 +15,7 @@ import (
 // maxTotalWarnings is the number of totals that the warnings name.
 const maxTotalWarnings = 20
 
-const payloadAdvice = `import the columns code and payload, such as {"percent":10}, with --update`
+const payloadAdvice = "import the column code with percent, amount_off or free_shipping, and pass --update"
 
 var codeWord = regexp.MustCompile(`codes?\b`)
 
@@ -35,8 +35,12 @@ func (r *row) noteUnpriced(c *cofferv1.CodeRecord) {
 		return
 	}
 
-	_, err := coupon.ParseDiscount(cmp.Or(payload, "{}"))
-	if err == nil || payload == "" && r.hasDiscount(c.GetBudget()) {
+	own, err := coupon.ParseDiscount(cmp.Or(payload, "{}"))
+	needsCampaign := payload == "" || err == nil && !own.HasBenefit()
+	switch {
+	case needsCampaign && !r.hasDiscount(c.GetBudget()):
+		err = coupon.ErrNoBenefit
+	case needsCampaign, err == nil:
 		return
 	}
 

@@ -28,10 +28,10 @@ type stockFlag struct {
 	NoClaims          bool  `help:"Never hand these codes out to claims, for example because they are printed." xor:"claims"`
 }
 
-func (f *batchFlags) batchTerms(stock stockFlag) *cofferv1.CodeTerms {
-	t := f.terms()
+func (f *batchFlags) batchTerms(c *cli.Context, budget string, stock stockFlag) (*cofferv1.CodeTerms, error) {
+	t, err := f.terms(c, budget)
 	t.Events, t.ClaimsPerCustomer, t.NoClaims = f.Events, stock.ClaimsPerCustomer, stock.NoClaims
-	return t
+	return t, err
 }
 
 type codeGenerate struct {
@@ -54,9 +54,14 @@ Example:
 }
 
 func (l *codeGenerate) Run(c *cli.Context) error {
+	terms, err := l.batchTerms(c, l.Budget, l.stockFlag)
+	if err != nil {
+		return err
+	}
+
 	return l.runBatch(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.GenerateCodes, &cofferv1.GenerateCodesRequest{
-			Budget: l.Budget, BatchId: idOrRandom(c, "--id", l.ID), Count: l.Count, Pattern: l.Pattern, Terms: l.batchTerms(l.stockFlag),
+			Budget: l.Budget, BatchId: idOrRandom(c, "--id", l.ID), Count: l.Count, Pattern: l.Pattern, Terms: terms,
 			Claimable: l.Claims,
 		})
 		warnIfBatchUnpriced(c, s, res.GetBatch())

@@ -30,7 +30,7 @@ type Code struct {
 	List     codeList     `cmd:"" help:"List the codes of a budget or a customer."`
 	Stock    codeStock    `cmd:"" help:"Count a budget's codes."`
 	Export   codeExport   `cmd:"" help:"Write a budget's codes to standard output as CSV."`
-	Update   codeUpdate   `cmd:"" help:"Change a code's dates, uses or payload."`
+	Update   codeUpdate   `cmd:"" help:"Change a code's dates, uses or discount."`
 	Pause    codePause    `cmd:"" help:"Refuse a code until it is resumed."`
 	Resume   codeResume   `cmd:"" help:"Accept a paused code again."`
 	Usage    codeUsage    `cmd:"" help:"Count the redemptions of a budget's codes."`
@@ -48,10 +48,13 @@ type termFlags struct {
 	Ends        time.Time     `help:"When a code expires (RFC 3339)." placeholder:"TIME"`
 	ValidFor    time.Duration `help:"Expire a code this long after a customer gets it." placeholder:"7d" range:"more than 0s"`
 	Notice      time.Duration `help:"Publish an event this long before a code expires." placeholder:"24h" range:"more than 0s"`
-	Payload     string        `help:"A discount as JSON, such as {\"percent\":10}, instead of the campaign's. HoldCart understands one of percent, amount_minor and free_shipping, with minimum_minor and cap_minor, and refuses other codes. For HoldOrder, any text up to 1 KiB." placeholder:"TEXT"`
+
+	discountFlags `embed:""`
+	Payload       string `help:"Any text up to 1 KiB for your own pricing, or the discount as JSON, such as {\"percent\":10}. HoldCart refuses a code with any other text." placeholder:"TEXT" xor:"percent,amount-off,free-shipping,minimum,cap"`
 }
 
-func (f *termFlags) terms() *cofferv1.CodeTerms {
+// terms returns the terms of new codes of a budget.
+func (f *termFlags) terms(c *cli.Context, budget string) (_ *cofferv1.CodeTerms, err error) {
 	t := &cofferv1.CodeTerms{
 		Uses: f.Uses, UsesPerCustomer: f.PerCustomer, StartTime: cli.OptionalTime(f.Starts), EndTime: cli.OptionalTime(f.Ends),
 		ValidFor: durationpb.New(f.ValidFor), Notice: durationpb.New(f.Notice), Payload: f.Payload, Fold: f.Fold,
@@ -59,7 +62,10 @@ func (f *termFlags) terms() *cofferv1.CodeTerms {
 	if f.Unlimited {
 		t.Uses = new(int64(coupon.Unlimited))
 	}
-	return t
+	if f.isGiven() {
+		t.Payload, err = f.amend(c, coupon.Discount{}, budget)
+	}
+	return t, err
 }
 
 // idOrRandom returns id or, if it is empty, a random one. A random ID is printed, so that the command can be repeated.
@@ -93,13 +99,19 @@ other terms, the text of an ended or revoked shared code makes a new code with n
 
 Examples:
   coffer code create SPRING SAVE20 --uses 500 --per-customer 1
+  coffer code create SPRING ANNA25 --percent 25
   coffer code create SPRING WORLD --uses 500 --per-customer 1 --all-regions
   coffer code create SPRING --customer c-17 --valid-for 30d --key apology-17
   coffer code create card-81 --pattern 'GIFT-####-####-####' --key card-81`
 }
 
 func (l *codeCreate) Run(c *cli.Context) error {
-	req := &cofferv1.CreateCodeRequest{Budget: l.Budget, Code: l.Code, Pattern: l.Pattern, IdempotencyKey: l.Key, Customer: l.Customer, Terms: l.terms()}
+	terms, err := l.terms(c, l.Budget)
+	if err != nil {
+		return err
+	}
+
+	req := &cofferv1.CreateCodeRequest{Budget: l.Budget, Code: l.Code, Pattern: l.Pattern, IdempotencyKey: l.Key, Customer: l.Customer, Terms: terms}
 	req.AllRegions = l.AllRegions
 	if l.generate {
 		req.IdempotencyKey = idOrRandom(c, "--key", l.Key)

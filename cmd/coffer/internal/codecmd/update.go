@@ -21,14 +21,16 @@ type codeUpdate struct {
 	Starts      time.Time `help:"When the code becomes valid (RFC 3339)." placeholder:"TIME"`
 	Ends        time.Time `help:"When the code expires (RFC 3339)." placeholder:"TIME" xor:"ends"`
 	Forever     bool      `help:"Remove the end." xor:"ends"`
-	Payload     *string   `help:"A discount as JSON, such as {\"percent\":10}, or \"\" for the campaign's. HoldCart understands one of percent, amount_minor and free_shipping, with minimum_minor and cap_minor, and refuses other codes. For HoldOrder, any text up to 1 KiB." placeholder:"TEXT"`
+
+	discountFlags `embed:""`
+	Payload       *string `help:"Any text up to 1 KiB for your own pricing, or the whole discount as JSON. With \"\", the code gives its campaign's discount again." placeholder:"TEXT" xor:"percent,amount-off,free-shipping,minimum,cap"`
 }
 
 func (codeUpdate) Help() string {
 	return `The code keeps its counts and whatever you do not name. Orders keep what they hold, even beyond
 a lowered maximum. A later end revives an expired code. A customer's uses are counted only while
 the code has a maximum per customer, which for a unique code must be below its uses. Approval
-rules for "limit" apply.
+rules for "limit" apply, and to a change of the discount also those for "update".
 
 A shared code of a shared budget changes in all regions. --uses is then their total, and the
 output shows this region's part. A higher total waits until every region has confirmed it.
@@ -42,6 +44,13 @@ func (l *codeUpdate) Run(c *cli.Context) error {
 	req := &cofferv1.UpdateCodeRequest{
 		Uses: l.Uses, UsesPerCustomer: l.PerCustomer, Payload: l.Payload,
 		StartTime: cli.OptionalTime(l.Starts), EndTime: cli.OptionalTime(l.Ends), Forever: l.Forever,
+	}
+	if l.isGiven() {
+		payload, err := l.amendStored(c, l.codeArg)
+		if err != nil {
+			return err
+		}
+		req.Payload = &payload
 	}
 	if l.Unlimited {
 		req.Uses = new(int64(coupon.Unlimited))
@@ -61,13 +70,13 @@ func (l *codeUpdate) Check(given map[string]bool) error {
 	if given["customer"] && (l.Customer == "" || l.PerCustomer == nil) {
 		return errors.New("--customer needs an ID, and that customer's maximum as --per-customer")
 	}
-	for _, flag := range []string{"starts", "ends", "forever", "payload"} {
+	for _, flag := range []string{"starts", "ends", "forever", "payload", "percent", "amount-off", "free-shipping", "minimum", "cap"} {
 		if given["customer"] && given[flag] {
 			return fmt.Errorf("--%s cannot apply to one customer; leave out --customer to change the code for everyone", flag)
 		}
 	}
 	if *l == (codeUpdate{changedCode: l.changedCode}) {
-		return errors.New("nothing to change; pass --uses, --ends or --payload, for example")
+		return errors.New("nothing to change; pass --uses, --ends or --percent, for example")
 	}
 	return nil
 }

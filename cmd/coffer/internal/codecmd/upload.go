@@ -35,15 +35,16 @@ type codeImport struct {
 	Missing         string   `help:"With keep, an update may lack imported codes although it has a column of uses. They stay valid." enum:",keep" default:"" placeholder:"MEANING"`
 	PayloadColumn   []string `help:"Put this column into each code's JSON payload; repeatable." placeholder:"NAME" sep:"none"`
 	Translate       bool     `help:"Convert Shopify's and WooCommerce's percentages and amounts off an order, free shipping and minimums into payloads that carts can price."`
-	NoCombining     bool     `help:"Translate codes that have combined with other discounts, although a cart then takes only one of them."`
+	NoCombining     bool     `help:"Translate codes that have combined with other discounts, although the campaign's discount does not combine."`
 	AllShipping     bool     `help:"Translate free shipping, although it then applies to every country and rate."`
 }
 
 func (codeImport) Help() string {
 	return `The file has a column "code". Further fields: customer, budget, kind, state, active, disabled,
-expired, used, redeemed, max_uses, per_customer, starts, ends and payload. Flags supply the
-terms that a row lacks. Claims hand out a code only with --claims, or if its state is
-in_stock. A list of only codes and customers becomes a batch; other files do with --id.
+expired, used, redeemed, max_uses, per_customer, starts, ends, percent, amount_off,
+free_shipping, minimum, cap and payload. Flags supply the terms that a row lacks. Claims hand
+out a code only with --claims, or if its state is in_stock. A list of only codes and customers
+becomes a batch; other files do with --id.
 
 If any row is invalid or any code exists, nothing is imported. Repeating the command resumes an
 interrupted upload, and has no effect after a complete one.
@@ -62,7 +63,10 @@ func (l *codeImport) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	opt.Budget, opt.Batch, opt.Terms = l.Budget, l.ID, l.batchTerms(l.stockFlag)
+	if opt.Terms, err = l.batchTerms(c, l.Budget, l.stockFlag); err != nil {
+		return err
+	}
+	opt.Budget, opt.Batch = l.Budget, l.ID
 	opt.Payload, opt.Translate = l.PayloadColumn, l.Translate
 	opt.NoCombining, opt.AllShipping = l.NoCombining, l.AllShipping
 	opt.Claimable, opt.Missing = l.Claims, importer.Missing(l.Missing)
@@ -109,9 +113,14 @@ Example:
 }
 
 func (l *codeIssue) Run(c *cli.Context) error {
+	terms, err := l.batchTerms(c, l.Budget, stockFlag{})
+	if err != nil {
+		return err
+	}
+
 	send := func(s *cli.Server, chunk uploadChunk) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.IssueCodes, &cofferv1.IssueCodesRequest{
-			Budget: l.Budget, BatchId: chunk.batch, Count: chunk.count, Offset: chunk.offset, Rows: chunk.rows, Terms: l.batchTerms(stockFlag{}), Pattern: l.Pattern,
+			Budget: l.Budget, BatchId: chunk.batch, Count: chunk.count, Offset: chunk.offset, Rows: chunk.rows, Terms: terms, Pattern: l.Pattern,
 			DryRun: l.DryRun,
 		})
 		if chunk.offset == 0 && !l.DryRun {

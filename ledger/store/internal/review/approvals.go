@@ -22,7 +22,8 @@ func (s *Desk) policy(tenant string) *cell.Cell[*approval.Policy] {
 	})
 }
 
-func (s *Desk) loadPolicy(tenant string) (*approval.Policy, error) {
+// LoadPolicy returns the approval policy of a tenant. A transaction reads it once.
+func (s *Desk) LoadPolicy(tenant string) (*approval.Policy, error) {
 	row := s.policy(tenant)
 	err := row.Load(s.tx, cell.Serializable, func(raw []byte) (*approval.Policy, error) {
 		p, err := schema.DecodeApprovalPolicy(tenant, raw)
@@ -33,7 +34,7 @@ func (s *Desk) loadPolicy(tenant string) (*approval.Policy, error) {
 
 // HasRule reports whether a tenant has an approval rule for an operation.
 func (s *Desk) HasRule(tenant string, op ledger.Op) (bool, error) {
-	p, err := s.loadPolicy(tenant)
+	p, err := s.LoadPolicy(tenant)
 	if err != nil {
 		return false, err
 	}
@@ -86,7 +87,7 @@ func (s *Desk) AdmitBudget(c *ledger.Command, v *ledger.BudgetView, d *ledger.Bu
 	if !c.Approvable() || d.Rejection != nil || d.Result.Replayed || c == s.Exempt {
 		return s.closeRequest(c, d.Rejection, false)
 	}
-	p, err := s.loadPolicy(c.Budget.Tenant)
+	p, err := s.LoadPolicy(c.Budget.Tenant)
 	if err != nil {
 		return err
 	}
@@ -118,7 +119,7 @@ func (s *Desk) admit(c *ledger.Command, budget *ledger.Budget, targetVersion uin
 		Budget: budget.ID, Amount: amount, Total: total, Currency: budget.Currency,
 	}
 	proposed.Command.Term = 0 // the request may be approved and run under a later leader
-	p, err := s.loadPolicy(k.tenant)
+	p, err := s.LoadPolicy(k.tenant)
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 // One request covers all of them. Rules apply to the order's total in each currency, including its earlier refunds.
 // returned is the money of its earlier returns, or undos, which no benefit has a receipt for.
 func (s *Desk) AdmitRefund(c *ledger.Command, benefits []*ledger.Reservation, shares []ledger.BenefitAmount, returned ledger.BenefitAmount) error {
-	policy, err := s.loadPolicy(c.Key.Tenant)
+	policy, err := s.LoadPolicy(c.Key.Tenant)
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,11 @@ codes:
       ends, end, end time, end date, ends at, expires, expires at, expires on, expire time, expiry, expiry date,
       expiration, expiration date, date expires, valid until, valid to, to date]
     ends_utc: [date_expires_gmt] # the same end in UTC, which takes precedence
+    percent: [percent, percentage, percent off, percentage off, discount percent, discount percentage]
+    amount_off: [amount off, amount_minor]
+    free_shipping: [free_shipping]
+    minimum: [minimum, minimum_minor]
+    cap: [cap, cap_minor]
     payload: [payload]
     payload_inherited: [payload_inherited]
     valid_for_ms: [valid_for_ms]

@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/internal/capped"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
 )
 
@@ -39,11 +40,12 @@ type subject int
 
 const (
 	ofCampaign subject = iota
+	ofFunds
 	ofOffers
 	ofLocks
 )
 
-// key names a read. Only that of a campaign has the last two fields.
+// key names a read. Only that of a campaign or its funds has the last two fields.
 type key struct {
 	subject subject
 	tenant  string
@@ -56,7 +58,7 @@ type key struct {
 // read is one read of a key's rows, which all carts of that second share.
 type read struct {
 	began time.Time
-	// changes is what [store.Store.TenantChanges] has returned before a read of offers or locks.
+	// changes is what [store.Store.TenantChanges] has returned before a read of funds, offers or locks.
 	changes uint64
 
 	// done is closed once the other fields are set.
@@ -64,6 +66,7 @@ type read struct {
 	err  error
 
 	campaign *store.CampaignRows
+	funds    *views.Budget
 	locks    store.GuessLocks
 	// The memory's lock guards offers.
 	offers []Offer
@@ -79,8 +82,8 @@ func (m *Memory) Forget() {
 // isRecent reports whether something that was learned at the time then still counts. A clock may step back.
 func isRecent(then, now time.Time) bool { return now.Sub(then).Abs() < maxAge }
 
-// recall returns a read that has begun within the last second, and may still be running. That of offers or locks has also
-// begun after this node's last change.
+// recall returns a read that has begun within the last second, and may still be running. That of funds, offers or locks has
+// also begun after this node's last change.
 func (m *Memory) recall(ctx context.Context, k key, now time.Time) *read {
 	var changes uint64
 	if k.subject != ofCampaign {
@@ -111,6 +114,8 @@ func (m *Memory) fill(ctx context.Context, k key, r, last *read) {
 	switch k.subject {
 	case ofCampaign:
 		r.campaign, r.err = m.store.ReadCampaignRows(ctx, ledger.ParseBudget(k.tenant, k.campaign), k.code)
+	case ofFunds:
+		r.funds, r.err = m.readFunds(ctx, ledger.ParseBudget(k.tenant, k.campaign))
 	case ofOffers:
 		automatic, r.err = m.store.AutomaticCampaigns(ctx, k.tenant)
 	case ofLocks:

@@ -46,6 +46,7 @@ type Priced struct {
 	// Only the last price of a cart needs these.
 	knownRefusals lazy[[]refusal]
 	knownGoals    lazy[[]goal]
+	concealed     []string
 }
 
 // lazy is a value that is computed at its first use. Unlike [sync.OnceValue], it allocates nothing.

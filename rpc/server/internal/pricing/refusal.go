@@ -272,6 +272,10 @@ func (r *refusal) isUsedByCustomer() bool {
 
 func (p *Priced) refusedMessages() (all []*cofferv1.RefusedBenefit) {
 	for _, r := range p.refusals() {
+		if p.isConcealed(&r) {
+			continue
+		}
+
 		all = append(all, &cofferv1.RefusedBenefit{
 			Reason: r.reason, Message: r.sentence(), CodeIndex: r.codeIndex, Label: r.label, MinimumMinor: r.minimum(),
 		})

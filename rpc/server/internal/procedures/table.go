@@ -106,7 +106,7 @@ var table = map[string]Row{
 	api.CouponServiceCheckCodesProcedure:         {Roles: Readers | checkout | support, Kind: Check, Itemized: true},
 	api.CouponServiceGetCodeProcedure:            {Roles: Readers | Staff, Keys: AnyKey, Lookup: true},
 	api.CouponServiceListCodesProcedure:          {Roles: Readers | Staff, Keys: AnyKey},
-	api.CouponServiceListCustomerCodesProcedure:  {Roles: Readers | OrderStaff},
+	api.CouponServiceListCustomerCodesProcedure:  {Roles: Readers | OrderStaff | checkout},
 	api.CouponServiceClaimCodeProcedure:          {Roles: service | checkout, Keys: AnyKey, NeedsLive: true},
 	api.CouponServiceClaimCodesProcedure:         {Roles: service | checkout, Keys: AnyKey, NeedsLive: true, Itemized: true},
 	api.CouponServiceGetCodeStockProcedure:       {Roles: Readers | Staff, Keys: AnyKey},
