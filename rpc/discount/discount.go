@@ -92,6 +92,13 @@ func LowersGoods(d *cofferv1.Discount) bool {
 	return d.GetPercent() != 0 || d.GetAmountMinor() != 0 || IsBundle(d)
 }
 
+// CountsAllGoods reports whether the minimums of d count all its selected goods, and not only those that it gets to lower.
+// That is so if it picks some units, or lowers none.
+func CountsAllGoods(d *cofferv1.Discount) bool {
+	picks := IsGift(d) || d.GetMaxUnits() > 0 || HasUnitPrice(d)
+	return picks || !LowersGoods(d)
+}
+
 // CleanTags returns tags as a person has typed them, without surrounding spaces and without the empty ones.
 func CleanTags(typed []string) (tags []string) {
 	for _, tag := range typed {

@@ -85,23 +85,33 @@ func sendCarts(b *testing.B, url, contentType string, body []byte) {
 	began := cpuTime(b)
 	for n := 0; b.Loop(); n++ {
 		cart := bytes.Replace(body, []byte(firstOrder), fmt.Appendf(nil, "order-%08d", n), 1)
-		req, _ := http.NewRequestWithContext(b.Context(), http.MethodPost, url, bytes.NewReader(cart))
-		req.Header.Set("Content-Type", contentType)
-		req.Header.Set("Coffer-Tenant", storetest.Budget("sale").Tenant)
-		req.Header.Set("Accept-Encoding", "identity")
+		answer := postCart(b, url, contentType, cart)
 
-		res, err := http.DefaultClient.Do(req)
-		if err != nil {
-			b.Fatal(err)
-		}
-		answer, _ := io.ReadAll(res.Body)
-		res.Body.Close()
-
-		if hasSales := bytes.Contains(answer, []byte("discount:sale-")); res.StatusCode != http.StatusOK || hasSales == strings.HasSuffix(b.Name(), "none") {
-			b.Fatalf("the answer is %s: %.300q", res.Status, answer)
+		if hasSales := bytes.Contains(answer, []byte("discount:sale-")); hasSales == strings.HasSuffix(b.Name(), "none") {
+			b.Fatalf("the answer is %.300q", answer)
 		}
 	}
 	b.ReportMetric(float64((cpuTime(b)-began).Microseconds())/float64(b.N), "cpu-µs/op")
+}
+
+// postCart returns the answer to a call that must succeed.
+func postCart(b *testing.B, url, contentType string, cart []byte) []byte {
+	req, _ := http.NewRequestWithContext(b.Context(), http.MethodPost, url, bytes.NewReader(cart))
+	req.Header.Set("Content-Type", contentType)
+	req.Header.Set("Coffer-Tenant", storetest.Budget("sale").Tenant)
+	req.Header.Set("Accept-Encoding", "identity")
+
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer res.Body.Close()
+
+	answer, _ := io.ReadAll(res.Body)
+	if res.StatusCode != http.StatusOK {
+		b.Fatalf("the answer is %s: %.300q", res.Status, answer)
+	}
+	return answer
 }
 
 func largeCart() *cofferv1.HoldCartRequest {

@@ -25,6 +25,7 @@ import (
 // storefront has free shipping, a code for 10 % that is once per customer, and shoppers of whom every second has a wallet.
 type storefront struct {
 	*cartService
+	st     *storetest.Store
 	engine localCounter
 	ctx    context.Context
 	carts  []*cofferv1.HoldCartRequest
@@ -62,7 +63,7 @@ func newStorefront(tb testing.TB, shoppers int) *storefront {
 		tb.Fatal(err)
 	}
 
-	s := &storefront{cartService: server.cartService, engine: engine, ctx: withCaller(tb.Context(), &caller{tenant: code.Budget.Tenant})}
+	s := &storefront{cartService: server.cartService, st: st, engine: engine, ctx: withCaller(tb.Context(), &caller{tenant: code.Budget.Tenant})}
 	for i := range shoppers {
 		customer := fmt.Sprint("customer-", i)
 		if hasWallet := i%2 == 0; hasWallet {

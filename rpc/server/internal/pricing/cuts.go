@@ -106,10 +106,9 @@ func (d *draft) openOfCart(open []int64) []int64 {
 }
 
 // onCart returns a layer whose shares are on the lines of the cart.
-func (d *draft) onCart(l *layer) layer {
-	whole := *l
-	if l.goods.lines.rank(len(d.lines)) == len(l.goods.amounts) {
-		return whole
+func (d *draft) onCart(l *layer) *layer {
+	if hasNoCut := l.goods.lines.rank(len(d.lines)) == len(l.goods.amounts); hasNoCut {
+		return l
 	}
 
 	var (
@@ -121,6 +120,7 @@ func (d *draft) onCart(l *layer) layer {
 		amounts[d.originOf(line)] += amount
 	}
 
+	whole := *l
 	whole.goods = sharesOf(lines, amounts[:])
-	return whole
+	return &whole
 }

@@ -151,7 +151,7 @@ func (d *draft) withOwnShare(p *promotion, lacking int64) (missing int64) {
 
 // untaken returns the goods that count for a promotion beside the cart's other discounts.
 func (p *Priced) untaken(promo *promotion) lineSet {
-	if promo.countsAll() {
+	if discount.CountsAllGoods(promo.terms) {
 		return promo.goods
 	}
 

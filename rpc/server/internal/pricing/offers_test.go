@@ -261,7 +261,11 @@ func TestAnyFreeGiftChangesNoOtherAmount(t *testing.T) {
 		s.lines = append(s.lines, tagged(taxed(goods("mug", price), 25), append(someTags.Draw(t, "its other tags"), "mug")...))
 		after := s.cart(t).Price()
 
-		// Without the mug, no other gift's tag may have been in the cart.
+		// The mug is no mere gift if another gift may pick it, or if it earns the gift of a code, and is paid for beside that.
+		isPaidFor := func(d *draft) bool { return d.own.open[len(s.lines)-1] > 0 }
+		if slices.ContainsFunc(after.draft.drafted.ofCodes, isPaidFor) {
+			return
+		}
 		isOtherGift := func(p promo) bool {
 			return p.campaign != "G" && hasAny(s.lines[len(s.lines)-1].GetTags(), p.terms.GetGiftTags())
 		}

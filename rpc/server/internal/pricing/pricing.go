@@ -82,8 +82,7 @@ func (c *Cart) Price() *Priced {
 	chosen, crowdedOut := c.currentDraft().chooseWithinRoom()
 	p.draft, p.stack, p.crowdedOut = chosen.draft, chosen.stack, crowdedOut
 	for i := range p.stack.layers {
-		whole := p.draft.onCart(&p.stack.layers[i])
-		p.addDiscount(&whole)
+		p.addDiscount(p.draft.onCart(&p.stack.layers[i]))
 	}
 
 	p.addLines()
@@ -124,7 +123,7 @@ func (c *Cart) linesOfOwn(b *Benefit) (lines lineSet) {
 // return would then give back another discount than the line has had.
 func (p *Priced) addDiscount(d *layer) {
 	quoted, n := newMessages[cofferv1.QuoteLine](len(d.goods.amounts)+len(d.shipping.amounts)), 0
-	for i, share := range d.shares() {
+	for i, share := range d.shares {
 		l := p.draft.lines[i]
 		p.prices[i].DiscountMinor += share
 		*quoted[n] = cofferv1.QuoteLine{LineId: l.GetLineId(), Quantity: max(1, l.GetQuantity()), AmountMinor: share}

@@ -131,18 +131,12 @@ func (p *promotion) fits() bool { return len(p.parts) > 0 }
 
 func (p *promotion) isGift() bool { return discount.IsGift(p.terms) }
 
-// countsAll reports whether the minimums count all selected goods, whichever of them the promotion lowers.
-func (p *promotion) countsAll() bool {
-	picks := p.isGift() || p.terms.GetMaxUnits() > 0 || discount.HasUnitPrice(p.terms)
-	return picks || !discount.LowersGoods(p.terms)
-}
-
 // counted returns the goods that count for the minimums of a promotion that gets some lines.
 //
 // A sale has taken shoes of 150.00, so only the coat of 100.00 counts for "30.00 off from 200.00". The shoes still earn a
 // gift from 75.00, because the gift does not lower them.
 func (p *promotion) counted(lines lineSet) lineSet {
-	if p.countsAll() {
+	if discount.CountsAllGoods(p.terms) {
 		return p.goods
 	}
 	return lines

@@ -75,8 +75,7 @@ func (s *stack) smallestAutomatic() (smallest *Benefit) {
 }
 
 func (d *draft) quoteBytes(l *layer) (size int) {
-	whole := d.onCart(l)
-	for line := range whole.shares() {
+	for line := range d.onCart(l).shares {
 		size += ledger.QuoteLineBytes(d.lines[line].GetLineId())
 	}
 	for _, f := range l.terms.GetFunders() {

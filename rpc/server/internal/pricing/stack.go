@@ -2,7 +2,6 @@ package pricing
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -30,20 +29,18 @@ type layer struct {
 func (l *layer) amount() int64 { return l.goods.total() + l.shipping.total() }
 
 // shares yields the lines that the layer lowers, with their amounts.
-func (l *layer) shares() iter.Seq2[int, int64] {
-	return func(yield func(int, int64) bool) {
-		goods, shipping := l.goods.amounts, l.shipping.amounts
-		for line := range l.goods.lines.union(l.shipping.lines).all() {
-			var amount int64
-			if l.goods.lines.has(line) {
-				amount, goods = goods[0], goods[1:]
-			} else {
-				amount, shipping = shipping[0], shipping[1:]
-			}
+func (l *layer) shares(yield func(int, int64) bool) {
+	goods, shipping := l.goods.amounts, l.shipping.amounts
+	for line := range l.goods.lines.union(l.shipping.lines).all() {
+		var amount int64
+		if l.goods.lines.has(line) {
+			amount, goods = goods[0], goods[1:]
+		} else {
+			amount, shipping = shipping[0], shipping[1:]
+		}
 
-			if amount > 0 && !yield(line, amount) {
-				return
-			}
+		if amount > 0 && !yield(line, amount) {
+			return
 		}
 	}
 }
