@@ -28,6 +28,9 @@ func refundView(o *Order, s revision.Standing, r *revision.Refund) *ledger.Order
 		view.Shares = append(amountsOf(repair.Shares), view.Shares...)
 		notes = append(notes, notesOf(o, s, repair)...)
 	}
+	if note := freeLinesNote(o, s, r); note != "" {
+		notes = append(notes, note)
+	}
 	view.Note = strings.Join(notes, "; ")
 
 	for _, l := range r.Unmatched.Of(r.Request.Lines) {

@@ -158,7 +158,11 @@ func describeCart(c *cofferv1.HoldCartResponse) string {
 
 	var near []string
 	for _, miss := range c.GetNearMisses() {
-		near = append(near, miss.GetLabel()+" lacks "+major(miss.GetMissingMinor(), c.GetCurrency()))
+		lacks := major(miss.GetMissingMinor(), c.GetCurrency())
+		if units := miss.GetMissingUnits(); units > 0 {
+			lacks += fmt.Sprintf(" and %d units", units)
+		}
+		near = append(near, miss.GetLabel()+" lacks "+lacks)
 	}
 	if near != nil {
 		text += list("; near", near)

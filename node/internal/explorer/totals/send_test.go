@@ -34,7 +34,10 @@ func call[Q, R any](p *product, method func(context.Context, Q) (R, error), requ
 
 	if r, ok := any(response).(interface{ GetOrder() *cofferv1.Order }); ok {
 		o := r.GetOrder()
-		p.at.got = answer{figures: figuresOf(o), note: o.GetNote() != "", refundNote: o.GetRefund().GetNote() != ""}
+
+		// The model has the notes about money. That about free goods comes last.
+		refundNote, _, _ := strings.Cut(o.GetRefund().GetNote(), "only free goods are left")
+		p.at.got = answer{figures: figuresOf(o), note: o.GetNote() != "", refundNote: refundNote != ""}
 		returned := o.GetRefund().GetReturned()
 		p.at.got.price, p.at.got.adds = int(returned.GetPriceMinor()), int(returned.GetOwedMinor())
 		for _, s := range o.GetRefund().GetShares() {
