@@ -250,8 +250,8 @@ func (v *visit) checkCampaign(c *launch.Launch) error {
 		}
 	}
 
-	if c.Budget.GetDiscount().GetAutomatic() {
-		return v.checkDiscountAllowed(c.Budget.GetBudget(), c.Budget.GetDiscount())
+	if d := c.Budget.GetDiscount(); d.GetAutomatic() || len(d.GetFunders()) > 0 {
+		return v.checkDiscountAllowed(c.Budget.GetBudget(), d)
 	}
 	return nil
 }

@@ -65,7 +65,7 @@ func amountInput(name, label, hint string, minor int64, currency string) field {
 }
 
 // numberInput returns the value of a field for a number, which is empty for 0.
-func numberInput[T uint32 | float64](n T) string {
+func numberInput[T uint32 | int64 | float64](n T) string {
 	if n == 0 {
 		return ""
 	}

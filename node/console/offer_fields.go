@@ -18,6 +18,7 @@ const (
 	offerTiers    = "tiers"
 	offerShipping = "shipping"
 	offerBundle   = "bundle"
+	offerPrice    = "price"
 	offerGift     = "gift"
 	offerByShop   = "shop"
 )
@@ -29,6 +30,7 @@ var offerKinds = []choice{
 	{offerTiers, "Tiers", "Such as 10.00 off from 100.00, and 30.00 off from 200.00"},
 	{offerShipping, "Free shipping", "Always, or from a minimum purchase"},
 	{offerBundle, "A bundle", "Such as three for two, or the second at half price"},
+	{offerPrice, "A fixed price", "Such as three for 25.00, or each film for 8.00"},
 	{offerGift, "A gift", "Such as a free mug from 75.00, or a cap at half price with each shirt"},
 	{offerByShop, "Priced by the shop", "Your checkout computes the discount, and Coffer keeps the budget"},
 }
@@ -47,6 +49,8 @@ func offerKindOf(d *cofferv1.Discount) string {
 		return ""
 	case discount.IsGift(d):
 		return offerGift
+	case discount.HasPrice(d):
+		return offerPrice
 	case discount.IsBundle(d):
 		return offerBundle
 	case len(d.GetTiers()) > 0:
@@ -78,7 +82,7 @@ func offerFields(kind string, d *cofferv1.Discount, currency string) []field {
 		tagsInput("except", "Except goods tagged", "Such as sale, tobacco", d.GetExcept()),
 		tagsInput("requires", "Only carts tagged", "Such as first-order. The cart needs all of the tags", d.GetRequires()))
 
-	return slices.Concat(fields, conditions, rareOfferFields(kind, d, currency))
+	return slices.Concat(fields, conditions, unitFields(kind, d), rareOfferFields(kind, d, currency), funderFields(d))
 }
 
 func tagsInput(name, label, hint string, tags []string) field {
@@ -114,6 +118,13 @@ func benefitFields(kind string, d *cofferv1.Discount, currency string) []field {
 			{Name: "buy", Label: "For every … units bought", Hint: "Empty: once for each cart", Value: numberInput(d.GetBuy()), Kind: "number", Optional: true},
 			{Name: "percent", Label: "Percent off the gift", Hint: "50 for half price. Empty: free", Value: numberInput(d.GetPercent()), Optional: true, Max: 30},
 		}
+	case offerPrice:
+		price := amountInput("price", "Price", "Such as 25.00. Cheaper goods keep their own price", d.GetPriceMinor(), currency)
+		price.Optional = false
+		return []field{
+			price,
+			{Name: "buy", Label: "For … units", Hint: "3 for three at that price. Empty: each unit", Value: numberInput(d.GetBuy()), Kind: "number", Optional: true},
+		}
 	case offerBundle:
 		return []field{
 			{Name: "buy", Label: "Buy", Hint: "The units to pay for. Three for two is buy 2, get 1", Value: numberInput(d.GetBuy()), Kind: "number"},
@@ -128,14 +139,15 @@ func rareOfferFields(kind string, d *cofferv1.Discount, currency string) []field
 	limit := amountInput("cap", "Cap", "The most that is taken off one cart", d.GetCapMinor(), currency)
 	shipping := checkbox("shipping", "Also free shipping", "Beside the discount on the goods", d.GetFreeShipping() && discount.LowersGoods(d))
 	combines := checkbox("combines", "Combines with other discounts", "Applies on top of them. Otherwise an item gets only one discount", d.GetCombines())
+	exclusive := checkbox("exclusive", "Exclusive", "Its items get no other discount, even one that combines", d.GetExclusive())
 
 	switch kind {
 	case offerAmount:
-		return folded("Free shipping and combining", shipping, combines)
+		return folded("Free shipping and combining", shipping, combines, exclusive)
 	case offerShipping:
-		return folded("Cap and combining", limit, combines)
+		return folded("Cap and combining", limit, combines, exclusive)
 	}
-	return folded("Cap, free shipping and combining", limit, shipping, combines)
+	return folded("Cap, free shipping and combining", limit, shipping, combines, exclusive)
 }
 
 // offerArg returns the discount in the fields of offerFields, or nil if the shop prices the campaign.
@@ -151,7 +163,8 @@ func (v *visit) offerArg(kind, currency string) (*cofferv1.Discount, error) {
 	get, getErr := v.countArg("get", "The number of units to get", maxBundleUnits)
 	minimum, minimumErr := v.optionalAmountArg("minimum", "The minimum purchase", currency)
 	limit, limitErr := v.optionalAmountArg("cap", "The cap", currency)
-	if err := cmp.Or(percentErr, offErr, buyErr, getErr, minimumErr, limitErr); err != nil {
+	price, priceErr := v.optionalAmountArg("price", "The price", currency)
+	if err := cmp.Or(percentErr, offErr, buyErr, getErr, minimumErr, limitErr, priceErr); err != nil {
 		return nil, err
 	}
 
@@ -159,7 +172,10 @@ func (v *visit) offerArg(kind, currency string) (*cofferv1.Discount, error) {
 		Percent: percent, AmountMinor: off, Buy: uint32(buy), Get: uint32(get), MinimumMinor: minimum, CapMinor: limit,
 		FreeShipping: kind == offerShipping || v.checked("shipping"), Combines: v.checked("combines"),
 		Only: tags("only"), Except: tags("except"), Requires: tags("requires"),
-		GiftTags: tags("gift"), PerUnit: kind == offerPerUnit,
+		GiftTags: tags("gift"), PerUnit: kind == offerPerUnit, PriceMinor: price, Exclusive: v.checked("exclusive"),
+	}
+	if err := cmp.Or(v.readUnits(d), v.readFunders(d)); err != nil {
+		return nil, err
 	}
 	for _, f := range benefitFields(kind, nil, currency) {
 		if !f.Optional && v.arg(f.Name) == "" {
@@ -183,12 +199,18 @@ var termNames = map[string]string{
 	"discount.percent": "The percentage", "discount.amount_minor": "An amount off", "discount.cap_minor": "A cap",
 	"discount.only": "The tag", "discount.except": "The tag", "discount.requires": "The tag",
 	"discount.gift_tags": "The gift's tag", "discount.tiers": "The discount's",
+	"discount.price_minor": "A fixed price", "discount.max_units": "The maximum of units",
+	"discount.funders": "The number of funders", "discount.funders.funder_id": "The funder", "discount.funders.weight": "The weight",
 }
 
 func checkOffer(d *cofferv1.Discount) error {
 	r := discount.Check(d)
 	if r == nil {
 		return nil
+	}
+
+	if r.Field == "discount.exclusive" {
+		return formError("An exclusive discount cannot combine with others. Check only one of the two.")
 	}
 
 	subject := cmp.Or(termNames[r.Field], "The discount")

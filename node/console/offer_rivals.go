@@ -62,14 +62,16 @@ func combiningText(d *cofferv1.Discount) string {
 		return "it applies on top of them"
 	case !discount.LowersGoods(d):
 		text = "it applies beside every discount on goods"
+	case d.GetExclusive() && !discount.IsGift(d):
+		text = "its items get no other discount, even one that combines, and the cart's lowest total decides"
 	case discount.IsGift(d):
 		text = "the other goods keep their discounts, and still count towards the gift"
 	default:
 		text = "an item gets only one discount that does not combine, chosen for the cart's lowest total"
 	}
 
-	hasThreshold := d.GetMinimumMinor() > 0 || len(d.GetTiers()) > 0 || discount.IsBundle(d)
-	if hasThreshold && discount.LowersGoods(d) && !discount.IsGift(d) {
+	hasThreshold := d.GetMinimumMinor() > 0 || d.GetMinimumUnits() > 0 || len(d.GetTiers()) > 0 || discount.IsBundle(d)
+	if hasThreshold && !discount.CountsAllGoods(d) {
 		text += ". Items that get another one do not count towards this one"
 	}
 	if !d.GetAutomatic() {

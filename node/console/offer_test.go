@@ -111,6 +111,27 @@ func TestLaunchEachKind(t *testing.T) {
 			10000,
 		},
 		{
+			"price", "automatic",
+			[]string{"price", "12", "buy", "3", "only", "sale", "exclusive", "yes", "funders", "brand=70, shop=30"},
+			"3 for 12.00 BRL among goods tagged sale (never on top of another discount, funded 70:30 by brand and shop), automatically", "even one that combines",
+			[]string{"off", "get", "after"},
+			10200,
+		},
+		{
+			"percent", "automatic",
+			[]string{"percent", "40", "min_units", "5", "max_units", "1", "after", "yes"},
+			"40% off, on at most 1 unit, from 5 units after other discounts, automatically and without a code.", "no other campaign",
+			[]string{"price"},
+			10300,
+		},
+		{
+			"tiers", "automatic",
+			[]string{"steps", "a percentage", "units1", "3", "off1", "5", "units2", "5", "off2", "10"},
+			"5% off from 3 units, or 10% off from 5 units, automatically and without a code.", "do not count towards this one",
+			[]string{"min_units"},
+			9500,
+		},
+		{
 			"amount", "single-use",
 			[]string{"off", "5", "codes", "3"},
 			"5.00 BRL off, with a single-use code.", "3 random single-use codes",
@@ -183,7 +204,9 @@ func TestFormKeepsEveryTermThatItDoesNotChange(t *testing.T) {
 			`{"amount_minor":100,"per_unit":true,"tiers":[{"minimum_minor":1,"amount_minor":200},{"minimum_minor":2,"amount_minor":300},{"minimum_minor":3,"amount_minor":400}]}`,
 			"1.00 BRL off each unit, or 2.00 BRL off each unit from 0.01 BRL, or 3.00 BRL off each unit from 0.02 BRL, or 4.00 BRL off each unit from 0.03 BRL",
 		},
-		"a gift": {`{"buy":2,"get":3,"gift_tags":["cap","hat"],"only":["shirt"],"percent":50}`, "3 gifts at 50% off tagged cap or hat with every 2 units of goods tagged shirt"},
+		"a price":        {`{"buy":3,"price_minor":2500,"max_units":6}`, "3 for 25.00 BRL, on at most 6 units"},
+		"tiers by units": {`{"percent":5,"minimum_units":6,"tiers":[{"minimum_units":12,"percent":10}]}`, "5% off from 6 units, or 10% off from 12 units"},
+		"a gift":         {`{"buy":2,"get":3,"gift_tags":["cap","hat"],"only":["shirt"],"percent":50}`, "3 gifts at 50% off tagged cap or hat with every 2 units of goods tagged shirt"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -198,6 +221,21 @@ func TestFormKeepsEveryTermThatItDoesNotChange(t *testing.T) {
 			b.fill(form, values...).has(t, c.sentence+", up to 9.00 BRL")
 		})
 	}
+}
+
+func TestOrderNamesTheFreeGoodsThatAReturnLeaves(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	b := o.browserOf(t, "operator")
+	b.fill(b.open(newSpring + "offer=gift&via=automatic&get=1&gift=mug"))
+
+	o.do("operator", `ReservationService/HoldCart {"order_id":"o","currency":"BRL","automatic":true,"lines":[`+
+		`{"line_id":"shoes","price_minor":8000},{"line_id":"mug","price_minor":1200,"tags":["mug"]}]}`)
+	o.do("operator", `ReservationService/CommitOrder {"order_id":"o","revision":1,"paid":true,"payment_id":"p","amount_minor":8000}`)
+	b.open("order?id=o").lacks(t, "free goods")
+
+	o.do("operator", `ReservationService/RefundOrder {"order_id":"o","refund_id":"r","lines":[{"line_id":"shoes","quantity":1}]}`)
+	b.open("order?id=o").has(t, "Only free goods are left, which you may want to ask back", "mug")
 }
 
 func TestLaunchNeedsADiscount(t *testing.T) {
@@ -221,6 +259,8 @@ func TestLaunchNeedsADiscount(t *testing.T) {
 		"offer=percent&code=SAVE&shipping=yes":             `Fill in the field "Percent off"`,
 		"offer=bundle&code=SAVE&buy=2":                     `Fill in the field "Get"`,
 		"offer=bundle&code=SAVE&buy=1001&get=1":            "from 1 to 1000",
+		"offer=shipping&exclusive=yes&combines=yes":        "Check only one of the two",
+		"offer=shipping&funders=brand":                     "a name and a whole weight",
 		"offer=shipping&via=shared":                        "Enter the shared code",
 		"offer=shipping&via=single-use":                    "Enter the number of single-use codes",
 		"offer=shipping&only=a&except=A":                   `The tag "a" would select nothing`,
@@ -361,6 +401,7 @@ func TestRestrictedKeyIsOfferedNothingAutomatic(t *testing.T) {
 
 	b.open("create-campaign").lacks(t, `value="automatic"`)
 	b.open(newSpring+"offer=shipping&via=automatic").has(t, "may not make a discount automatic", ">Preview<")
+	b.open(newSpring+"code=SAVE&percent=10&funders=shop%3D1").has(t, "may not name the funders", ">Preview<")
 	b.fill(b.open(newSpring + "code=SAVE&percent=10&except=sale"))
 	b.open(changeSpring).lacks(t, `name="automatic"`)
 	b.perform(springPage, "change-discount", "percent", "20")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
 )
@@ -22,7 +23,7 @@ const (
 	shownSteps = 3
 )
 
-// tierFields returns a pair of fields for each step. A percentage or an amount without tiers becomes the first step.
+// tierFields returns the fields of each step. A percentage or an amount without tiers becomes the first step.
 func tierFields(d *cofferv1.Discount, currency string) []field {
 	if discount.IsBundle(d) {
 		d = nil
@@ -39,7 +40,7 @@ func tierFields(d *cofferv1.Discount, currency string) []field {
 	tiers := make([]*cofferv1.DiscountTier, maxSteps)
 	copy(tiers, discount.Tiers(d))
 
-	fields := []field{kind}
+	fields, units := []field{kind}, []field(nil)
 	for i, tier := range tiers {
 		step := i + 1
 		from := amountInput(fmt.Sprint("from", step), fmt.Sprintf("Step %d: from", step), "", tier.GetMinimumMinor(), currency)
@@ -53,8 +54,9 @@ func tierFields(d *cofferv1.Discount, currency string) []field {
 			from.Fold, off.Fold = "More steps", "More steps"
 		}
 		fields = append(fields, from, off)
+		units = append(units, unitsInput(fmt.Sprint("units", step), fmt.Sprintf("Step %d: from … units", step), "", tier.GetMinimumUnits()))
 	}
-	return fields
+	return append(fields, folded("Steps by units", units...)...)
 }
 
 // readTiers gives d the steps in the fields of tierFields.
@@ -78,28 +80,29 @@ func (v *visit) readTiers(d *cofferv1.Discount, currency string) error {
 
 	first := tiers[0]
 	d.MinimumMinor, d.Percent, d.AmountMinor = first.GetMinimumMinor(), first.GetPercent(), first.GetAmountMinor()
-	d.Tiers, d.PerUnit = tiers[1:], v.arg("steps") == stepsPerUnit
+	d.MinimumUnits, d.Tiers, d.PerUnit = first.GetMinimumUnits(), tiers[1:], v.arg("steps") == stepsPerUnit
 	return nil
 }
 
 // tierArg returns nil for a step whose fields are empty.
 func (v *visit) tierArg(step int, currency string) (*cofferv1.DiscountTier, error) {
-	from, off := fmt.Sprint("from", step), fmt.Sprint("off", step)
+	from, units, off := fmt.Sprint("from", step), fmt.Sprint("units", step), fmt.Sprint("off", step)
 
-	switch {
-	case v.arg(from) == "" && v.arg(off) == "":
+	switch hasMinimum := v.arg(from) != "" || v.arg(units) != ""; {
+	case !hasMinimum && v.arg(off) == "":
 		return nil, nil
-	case v.arg(off) == "" || v.arg(from) == "" && step > 1:
+	case v.arg(off) == "" || !hasMinimum && step > 1:
 		return nil, formError(fmt.Sprintf("Fill in both fields of step %d, or neither.", step))
 	}
 
 	tier := &cofferv1.DiscountTier{}
-	var fromErr, offErr error
+	var fromErr, unitsErr, offErr error
+	tier.MinimumUnits, unitsErr = v.countArg(units, fmt.Sprint("The minimum of units of step ", step), ledger.MaxQuantity)
 	tier.MinimumMinor, fromErr = v.optionalAmountArg(from, fmt.Sprint("The minimum of step ", step), currency)
 	if v.arg("steps") == stepsOfPercents {
 		tier.Percent, offErr = parsePercentOff(v.arg(off))
 	} else {
 		tier.AmountMinor, offErr = v.optionalAmountArg(off, fmt.Sprint("The amount of step ", step), currency)
 	}
-	return tier, cmp.Or(fromErr, offErr)
+	return tier, cmp.Or(fromErr, unitsErr, offErr)
 }
