@@ -17,6 +17,9 @@ type promotionSale struct {
 	campaigns map[string]string
 	// combines is set if all campaigns do. Otherwise a reload may swap a discount for a better one.
 	combines bool
+	// socks is the quantity of that line, and more has the lines that only this sale's carts have.
+	socks int64
+	more  []*cofferv1.CartLine
 
 	// changes is odd while some node may have the old terms and another the new ones. final is set after the last change.
 	changes int
@@ -24,7 +27,7 @@ type promotionSale struct {
 }
 
 func newPromotionSale(s *solo, combines bool) *promotionSale {
-	sale := &promotionSale{solo: s, funds: map[string]int64{}, campaigns: map[string]string{}, combines: combines}
+	sale := &promotionSale{solo: s, funds: map[string]int64{}, campaigns: map[string]string{}, combines: combines, socks: 1}
 
 	ten := sale.launch("coupon", "ten", 300, &cofferv1.Discount{Percent: 10, Except: []string{"sale"}})
 	must(s.operator, (*api).CreateCode, &cofferv1.CreateCodeRequest{Budget: ten, Code: "TEN-" + s.topic})
@@ -66,12 +69,37 @@ func sellOutSeason(s *solo) {
 	}
 
 	sale := newPromotionSale(s, false)
+	sale.more = []*cofferv1.CartLine{{LineId: "mug", PriceMinor: new(int64(100)), Tags: []string{"mug"}}}
+
 	sale.launch("discount", "shoes", 350, &cofferv1.Discount{Percent: 20, Only: []string{"shoes"}})
 	sale.launch("discount", "socks", 100, &cofferv1.Discount{AmountMinor: 30, PerUnit: true, Only: []string{"sale"}})
 	sale.launch("discount", "shipping", 120, &cofferv1.Discount{FreeShipping: true, MinimumMinor: 500})
 	steps, mug := sale.launch("discount", "tiers", 300, tiers(150)), sale.launch("discount", "gift", 250, gift(0))
 
 	sale.run(discountChange{steps, tiers(210)}, discountChange{mug, gift(50)})
+}
+
+// sellOutOffers lets an exclusive sale, a price for two socks, a percentage on one unit and free shipping after discounts
+// compete and run out, while marketing changes their terms and their funders.
+func sellOutOffers(s *solo) {
+	funders := func(brand int64) []*cofferv1.QuoteFunder {
+		return []*cofferv1.QuoteFunder{{FunderId: "brand", Weight: brand}, {FunderId: "shop", Weight: 100 - brand}}
+	}
+	pair := func(price, brand int64) *cofferv1.Discount {
+		return &cofferv1.Discount{Buy: 2, PriceMinor: price, Only: []string{"sale"}, Funders: funders(brand)}
+	}
+	oneCap := func(units int64) *cofferv1.Discount {
+		return &cofferv1.Discount{Percent: 40, MaxUnits: 1, MinimumUnits: units, Only: []string{"caps"}, Funders: funders(50)}
+	}
+
+	sale := newPromotionSale(s, false)
+	sale.socks, sale.more = 2, []*cofferv1.CartLine{{LineId: "caps", Quantity: 3, PriceMinor: new(int64(301)), Tags: []string{"caps"}}}
+
+	sale.launch("discount", "shoes", 350, &cofferv1.Discount{Percent: 20, Only: []string{"shoes"}, Exclusive: true})
+	sale.launch("discount", "shipping", 120, &cofferv1.Discount{FreeShipping: true, MinimumMinor: 900, AfterDiscounts: true})
+	socks, caps := sale.launch("discount", "socks", 250, pair(150, 70)), sale.launch("discount", "caps", 130, oneCap(2))
+
+	sale.run(discountChange{socks, pair(140, 20)}, discountChange{caps, oneCap(3)})
 }
 
 // run lets shoppers reload their carts during the changes. They then pay, and some return their socks.
@@ -116,13 +144,11 @@ func (sale *promotionSale) browse(s *solo) (page *cofferv1.HoldCartResponse) {
 		Codes: []string{"TEN-" + sale.topic},
 		Lines: []*cofferv1.CartLine{
 			{LineId: "shoes", PriceMinor: new(int64(800)), Tags: []string{"shoes"}},
-			{LineId: "socks", PriceMinor: new(int64(200)), Tags: []string{"sale"}},
+			{LineId: "socks", Quantity: sale.socks, PriceMinor: new(int64(200)), Tags: []string{"sale"}},
 			{LineId: "post", PriceMinor: new(int64(50)), Shipping: true},
 		},
 	}
-	if !sale.combines {
-		cart.Lines = append(cart.Lines, &cofferv1.CartLine{LineId: "mug", PriceMinor: new(int64(100)), Tags: []string{"mug"}})
-	}
+	cart.Lines = append(cart.Lines, sale.more...)
 
 	for last, pricedAt := false, 0; !last; s.pause(0, 3*time.Second) {
 		last = sale.final
@@ -156,10 +182,42 @@ func missingBenefit(page, next *cofferv1.HoldCartResponse) string {
 	return ""
 }
 
+// checkFunders compares the funders of a paid benefit with those that its cart has held.
+func (sale *promotionSale) checkFunders(s *solo, held *cofferv1.CartBenefit) {
+	funders := held.GetQuote().GetFunders()
+	if len(funders) == 0 {
+		return
+	}
+
+	var lines []*cofferv1.AllocationLine
+	for _, r := range read(s.agent, explainOrder, s.id).GetReservations() {
+		if r.GetBenefitKey() == held.GetBenefitKey() && r.GetCommittedMinor() > 0 {
+			lines = append(lines, r.GetAllocation().GetLines()...)
+		}
+	}
+
+	var total int64
+	for _, line := range lines {
+		for i, share := range line.GetFunders() {
+			if share.GetFunderId() != funders[i].GetFunderId() || share.GetWeight() != funders[i].GetWeight() {
+				s.abort("%s is paid by %v, want %v", held.GetBenefitKey(), line.GetFunders(), funders)
+			}
+			total += share.GetPaidMinor()
+		}
+	}
+	if total != held.GetAmountMinor() {
+		s.abort("the funders of %s have paid %d, want %d", held.GetBenefitKey(), total, held.GetAmountMinor())
+	}
+}
+
 // checkOut pays for a page, and sometimes returns the socks.
 func (sale *promotionSale) checkOut(s *solo, page *cofferv1.HoldCartResponse) {
 	if order := must(s.agent, (*api).CommitOrder, paymentOf(page)); order.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_SHIP {
 		s.abort("the order is %v, want that it ships", order)
+	}
+
+	for _, b := range page.GetHold().GetBenefits() {
+		sale.checkFunders(s, b)
 	}
 
 	returnsSocks, owed := s.chance(50), int64(200)
@@ -176,7 +234,7 @@ func (sale *promotionSale) checkOut(s *solo, page *cofferv1.HoldCartResponse) {
 		return
 	}
 
-	socks := []*cofferv1.RefundLine{{LineId: "socks", Quantity: 1}}
+	socks := []*cofferv1.RefundLine{{LineId: "socks", Quantity: sale.socks}}
 	approved(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "socks", Lines: socks})
 	s.expectOwed(owed)
 

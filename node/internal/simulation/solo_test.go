@@ -89,6 +89,7 @@ var solos = map[string]func(*solo){
 	"written-off rests":      writeOffRest,
 	"zero or absent fields":  leaveOutFields,
 	"zigzagging states":      watchStates,
+	"zigzagging terms":       sellOutOffers,
 }
 
 // startSolos deals the stories out to the seeds in turn, so that any defaultSeeds consecutive seeds play them all. The

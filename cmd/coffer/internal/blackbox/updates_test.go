@@ -48,10 +48,12 @@ var updatingCommands = map[string]updating{
 			"--percent 12", "discount.percent", "--minimum 6", "discount.minimum", "--cap 40", "discount.cap", "--tier 30=20%", "discount.tiers",
 			"--only boots", "discount.only", "--except used", "discount.except", "--requires web", "discount.requires",
 			"--free-shipping", "free_shipping", "--automatic", "automatic", "--combines=false", "combines", "--clear-payloads", nothing,
-			// A percentage, an amount and a bundle replace each other.
+			"--minimum-units 2 --tier 30+4units=20%", "discount.(minimum_units|tiers)", "--max-units 9", "max_units", "--exclusive", "exclusive",
+			"--funder brand=7", "funders", "--after-discounts", "after_discounts", "--after-discounts=false", "after_discounts",
+			// A percentage, an amount, a price and a bundle replace each other.
 			"--amount-off 3", "discount.(amount|percent|tiers|cap)", "--per-unit", "per_unit",
 			"--buy 2 --get 1", "discount.(amount|per_unit|buy|get)", "--buy 3", "discount.buy", "--get 2", "discount.get",
-			"--gift-tag socks", "gift_tags", "--no-discount", "discount",
+			"--gift-tag socks", "gift_tags", "--price 8", "discount.(price|buy|get|gift_tags)", "--buy 4", "discount.buy", "--no-discount", "discount",
 			"--remove-limit daily", "limits.daily", "--no-limits", "limits|total_uses", "--reversal-sink C", "reversal_sink", "--region eu", "region",
 		},
 	},
