@@ -193,6 +193,7 @@ func switchState(v *BudgetView, c *Command, t EntryType, to BudgetState, from ..
 
 	updated := *v.Budget
 	updated.State = to
+	updated.FrozenUnpaid = to == BudgetFrozen && isInternalKey(c.ID) && strings.HasPrefix(c.ID, keyUnpaidCard)
 	return appendMarker(v, c, t, &updated)
 }
 

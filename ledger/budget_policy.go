@@ -183,9 +183,11 @@ func formatTime(t time.Time) string {
 	return t.UTC().Format("2006-01-02T15:04:05.000Z")
 }
 
-// checkOpen rejects new spending if the budget is frozen, closed or outside its schedule.
+// checkOpen rejects new spending if the budget is revoked, frozen, closed or outside its schedule.
 func (b *Budget) checkOpen(now time.Time) *Rejection {
 	switch p := &b.Policy; {
+	case b.Revoked:
+		return b.refuseRevoked()
 	case b.State == BudgetFrozen:
 		return &Rejection{Code: BudgetFrozenCode, State: b.State.String(), Message: b.label() + " is frozen"}
 	case b.State == BudgetClosed:

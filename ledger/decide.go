@@ -97,7 +97,8 @@ func decideOnAttempt(v *View, c *Command) Decision {
 	case OpRefund:
 		return refund(v, c, a)
 	case OpReclaimCharge:
-		return reclaimCharge(v, c, a)
+		d := reclaimCharge(v, c, a)
+		return unlessCardRevoked(v, a, d)
 	case OpExtend:
 		return extend(v, c, a)
 	case OpExpire:

@@ -31,7 +31,7 @@ func (v *View) latePolicy(a *Attempt) LateCommit {
 	return v.Budget.Policy.LateCommit
 }
 
-// checkOpen rejects new spending if the budget is frozen, closed or outside its schedule.
+// checkOpen rejects new spending if the budget is revoked, frozen, closed or outside its schedule.
 func (v *View) checkOpen() *Rejection {
 	r := v.Budget.checkOpen(v.Now)
 	if r != nil && r.Code == BudgetEnded && v.Excuses(v.Budget.Policy.Ends) {

@@ -31,6 +31,8 @@ type RefundRequest struct {
 	GoodwillLine string
 	// Cards concerns the lines that are gift cards.
 	Cards ReturnedCards
+	// Provisional marks a return or goodwill that the shop may report again under its own ID. A retry may differ in it.
+	Provisional bool
 }
 
 // RefundState is the state of an order's refund.
@@ -83,6 +85,13 @@ func (c *Command) refundRequest() *RefundRequest {
 		return &RefundRequest{}
 	}
 	return c.Order.Refund
+}
+
+// WithRefund returns a copy of a RefundOrder with another request.
+func (c *Command) WithRefund(request RefundRequest) *Command {
+	command, order := *c, *c.Order
+	command.Order, order.Refund = &order, &request
+	return &command
 }
 
 // values returns the request's canonical fields. They are readable, because approvers see them.
@@ -162,6 +171,16 @@ func (r *RefundRequest) checkPayment() *Rejection {
 	}
 }
 
+// checkProvisional rejects a provisional refund that is more than a return or goodwill. Money has its provider's ID.
+func (r *RefundRequest) checkProvisional() *Rejection {
+	isReturn := r.ReturnsLines() || r.Goodwill > 0
+	namesMoney := r.Payment != "" || r.PaymentAmount != nil
+	if !r.Provisional || isReturn && !namesMoney {
+		return nil
+	}
+	return Invalid("provisional", "true", "false", "requires a return or goodwill without payment_id and payment_amount_minor")
+}
+
 func (r *RefundRequest) givesMoneyBack() bool { return r.PaymentAmount != nil && *r.PaymentAmount != 0 }
 
 // validateOrderRefund checks a RefundOrder or its undo.
@@ -170,7 +189,7 @@ func (c *Command) validateOrderRefund() *Rejection {
 		return r
 	}
 	request := c.refundRequest()
-	if r := cmp.Or(request.checkReturn(), request.checkCards(c.Key.Tenant)); r != nil {
+	if r := cmp.Or(request.checkReturn(), request.checkProvisional(), request.checkCards(c.Key.Tenant)); r != nil {
 		return r
 	}
 

@@ -61,16 +61,3 @@ type CardReturns struct {
 	// Value is the part of the card that they have taken back, and Price what their lines had paid for it.
 	Value, Price int64
 }
-
-// Sale returns the amount of a FUND, and what its buyer has paid in the given currency. price is 0 if that is unknown.
-func (r *BudgetReceipt) Sale(wallet *Budget, currency string) (amount, price int64) {
-	amount, _ = r.Amount()
-	switch stated := r.price(); {
-	case stated.Stated() && stated.Currency == currency:
-		return amount, stated.Amount
-	case wallet.Currency == currency:
-		return amount, amount
-	default:
-		return amount, 0
-	}
-}

@@ -26,6 +26,9 @@ func retake(v *View, c *Command, a *Attempt) Decision {
 	if r := v.codeRefusal(); r != nil && r.CodeReason == CodeRevoked && a.State.HoldsMoney() {
 		return reject(r)
 	}
+	if v.Budget.Revoked && a.CodeID() == "" {
+		return reject(v.Budget.refuseRevoked())
+	}
 	if r := v.frozenWallet(); r != nil {
 		return reject(r)
 	}

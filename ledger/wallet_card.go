@@ -32,6 +32,9 @@ func unlessCardRevoked(v *View, a *Attempt, d Decision) Decision {
 		return d
 	}
 
+	if v.Budget.Revoked && a.CodeID() == "" {
+		return reject(v.Budget.refuseRevoked())
+	}
 	if v.needsCode(a) {
 		return Decision{Need: NeedCode}
 	}
@@ -39,6 +42,14 @@ func unlessCardRevoked(v *View, a *Attempt, d Decision) Decision {
 		return reject(r)
 	}
 	return d
+}
+
+// refuseRevoked returns the rejection for spending from a gift card whose codes are all revoked.
+func (b *Budget) refuseRevoked() *Rejection {
+	return &Rejection{
+		Code: CodeRefused, CodeReason: CodeRevoked, Field: "wallet", Value: b.ID.String(),
+		Message: "is a gift card whose codes are all revoked", Instead: "pay in another way, or give the card a new code (coffer card replace)",
+	}
 }
 
 // End returns when the last of the wallet's credits expire or have expired, or zero if some never do.

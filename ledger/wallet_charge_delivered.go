@@ -23,10 +23,10 @@ func (a *Attempt) UnpaidCharge() *Receipt {
 func checkDelivered(v *View, c *Command, a *Attempt) (d Decision, done bool) {
 	isRetry := a.UnpaidCharge() != nil
 
-	switch closed := v.Budget.State == BudgetClosed; {
-	case closed && isRetry: // a final rejection would close the case
+	switch stopped := v.Budget.State == BudgetClosed || v.Budget.Revoked; {
+	case stopped && isRetry: // a final rejection would close the case
 		return reject(v.checkOpen()), true
-	case closed:
+	case stopped:
 		return recordRejection(v, c, a, v.checkOpen()), true
 	case len(v.Budget.Limits) > 0 && v.Limits == nil:
 		return Decision{Need: NeedLimits}, true

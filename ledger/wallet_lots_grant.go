@@ -125,25 +125,23 @@ func extendGrant(v *BudgetView, c *Command) BudgetDecision {
 func extendAllLots(v *BudgetView, c *Command) BudgetDecision {
 	w := v.beginWallet(c)
 	fixed := func(l *lots.Lot) bool { return l.Plain || l.Void || l.OfPlan || l.Grant == "" }
-	all := w.lots.All(w.home.name)
-	hasVoid := slices.ContainsFunc(all, func(l *lots.Lot) bool { return l.Void && !l.Pardon })
-	extended := slices.DeleteFunc(all, fixed)
+	grants := slices.DeleteFunc(w.lots.All(w.home.name), fixed)
 
-	// An extension takes nothing away. Only a date before the end of every lot is meant to shorten the card, and a void
-	// lot has ended.
+	// An extension takes nothing away. A card of 50 ends on day 90, and its top-up of 20 on day 10. An extension to day 30
+	// moves only the 20.
 	outlasts := func(l *lots.Lot) bool {
 		return !c.Terms.Ends.IsZero() && (l.Expires.IsZero() || l.Expires.After(c.Terms.Ends))
 	}
-	shorter := slices.DeleteFunc(slices.Clone(extended), outlasts)
+	extended := slices.DeleteFunc(slices.Clone(grants), outlasts)
+
 	switch {
-	case len(shorter) > 0:
-		extended = shorter
+	case len(extended) > 0:
 	case v.hasPermanentBalance(c):
 		return generalCannotExpire(v)
-	case len(extended) == 0:
+	case len(grants) == 0:
 		return nothingToExtend(v)
-	case hasVoid:
-		extended = nil
+	default:
+		return refuseExtension(v, "lasts longer than that already, and an extension never shortens a card", "choose a later end, or "+extendSingly)
 	}
 
 	for _, l := range extended {

@@ -8,35 +8,44 @@ import (
 
 // voidUnspent takes back some of the unspent credits that the wallet has of a grant. A later void does not take them again.
 func (w *walletTx) voidUnspent(g *namedGrant, c *Command) *Rejection {
+	stakes, ofPool := w.unspentStakes(g)
+
+	switch {
+	case len(stakes) > 0:
+		return w.takePart(g, c, stakes, ofPool)
+	case g.isVoid():
+		return alreadyVoid(g.name)
+	case g.root == nil && g.receipt == nil:
+		return grantMissing(w.home.budget, g.name)
+	default:
+		return exceedsGrant(c, 0)
+	}
+}
+
+// unspentStakes returns the unspent credits that the wallet has of a grant, and whether they are a part of its pool.
+func (w *walletTx) unspentStakes(g *namedGrant) (stakes []lots.Stake, ofPool bool) {
 	owner := w.lots.Owner(w.home.name)
 	from := g.withoutNamesakes(w.lots.ListedAs(g.wallet.name, g.name))
 
 	// A period's own credits may have rolled over. A renewal also lists what it has carried over, which is not its own.
 	hasOwnLots := g.root != nil && !g.root.OfPlan
 	if len(from) == 0 || hasOwnLots {
-		from = slices.DeleteFunc(g.family, func(l *lots.Lot) bool { return l.Listing.Wallet != owner || l.Ended })
+		from = slices.DeleteFunc(slices.Clone(g.family), func(l *lots.Lot) bool { return l.Listing.Wallet != owner || l.Ended })
 	}
 
-	var stakes []lots.Stake
 	for _, l := range slices.Backward(from) {
 		stakes = append(stakes, lots.Stake{Lot: l, Unspent: l.Unspent})
 	}
-
-	switch {
-	case len(from) > 0:
-		return w.takePart(g, c, stakes, false)
-	case g.isVoid():
-		return alreadyVoid(g.name)
-	case g.root == nil && g.receipt == nil:
-		return grantMissing(w.home.budget, g.name)
+	if len(stakes) > 0 || g.isVoid() {
+		return stakes, false
 	}
 
 	pool := w.poolOf(g)
 	if pool == nil {
-		return exceedsGrant(c, 0)
+		return nil, false
 	}
 	left := g.wallet.fundedGrant(g.receipt, g.name).Amount
-	return w.takePart(g, c, []lots.Stake{{Lot: pool, Unspent: pool.Share(left).Unspent}}, true)
+	return []lots.Stake{{Lot: pool, Unspent: pool.Share(left).Unspent}}, true
 }
 
 // voidPart takes back an amount of all that a whole void would take, or that one has left as spent. The debt may exceed

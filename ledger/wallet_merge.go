@@ -64,6 +64,9 @@ func checkBothWallets(v *BudgetView, c *Command) *Rejection {
 		}
 	}
 
+	if v.Budget.Revoked { // the other wallet would spend its value
+		return v.Budget.refuseRevoked()
+	}
 	if v.Into.ID == v.Budget.ID {
 		return Invalid("into", v.Into.ID.String(), "another wallet", "is the wallet itself")
 	}

@@ -117,6 +117,9 @@ const ForeignReservation Kind = 122
 // shows any more. Its subject is the order, and only a person closes it.
 const UpgradeReview Kind = 123
 
+// ReturnClaimed is the kind of case in which a call was taken for a repeat of a provisional return. It requires format 11.
+const ReturnClaimed Kind = 126
+
 // OfFact reports whether the subject of such a case is a fact.
 func (k Kind) OfFact() bool { return k == FactException || k >= PaidTwice && k <= CollectionOverdue }
 
@@ -187,6 +190,7 @@ var kinds = map[Kind]struct {
 
 	CollectionOverdue: {"COLLECTION_OVERDUE", Warning, "coffer fact resolve"},
 	SoldCardUnpaid:    {"SOLD_CARD_UNPAID", Warning, ""},
+	ReturnClaimed:     {"RETURN_CLAIMED", Warning, ""},
 	TermsDiffer:       {"TERMS_DIFFER", Warning, ""},
 
 	ForeignReservation: {"FOREIGN_RESERVATION", Warning, ""},

@@ -1,6 +1,7 @@
 package coupon
 
 import (
+	"strings"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -160,6 +161,18 @@ func (c *Code) StateAt(now time.Time) State {
 
 // Suspended reports whether the code or its batch is paused.
 func (c *Code) Suspended() bool { return c.Paused || c.BatchPaused }
+
+// ErasedHolderPrefix begins the random holder that an erasure gives to a customer's code.
+const ErasedHolderPrefix = ledger.ErasedAttribute + "-"
+
+// HolderIsErased reports whether the only customer who could redeem the code has been erased.
+func (c *Code) HolderIsErased() bool {
+	random, erased := strings.CutPrefix(c.Holder, ErasedHolderPrefix)
+	return erased && len(random) >= erasedHolderRandom
+}
+
+// erasedHolderRandom is the least length of the random part, which tells it from a customer such as "erased-7".
+const erasedHolderRandom = 26
 
 // UsedUp reports whether the code is used up after the given number of uses.
 func (c *Code) UsedUp(used int64) bool { return c.Uses != Unlimited && used >= c.Uses }

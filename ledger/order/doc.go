@@ -60,6 +60,7 @@
 //   - code-type: A code of the wrong type is unknown. The store sees to that before the order runs.
 //   - attributes: Only an attribute that a limit or a code reads moves a hold. (findMoved)
 //   - revoked-card: A revoked gift card spends nothing more, and its holds end. Package ledger and the store see to that.
+//   - stopped-card: Without a valid code, a gift card pays by no route until it is replaced. Package ledger and the store see to that.
 //   - reserve-code-type: A reserve of one benefit also says what its code must be. Package ledger and the store see to that.
 //   - code-once: An order has a coupon code once; a gift card may pay several benefits. (codeConflict, exceptGiftCards)
 //   - pinned-holds: What a payment pins stays held, and can block a revision. (remaining, replacesPinned, blamePins)

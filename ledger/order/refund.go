@@ -40,6 +40,7 @@ func runRefund(c call) (ledger.Result, error) {
 	r, standing := c.History.Refund(c.command.ID), c.standing()
 	res := c.result(standing, replayed)
 	res.Order.Refund = refundView(c.Order, standing, r)
+	res.Order.Refund.ID = c.command.ID // which may be that of a claim
 	noteProposedAmount(res.Order.Refund, c.command, r)
 	return res, nil
 }
@@ -47,6 +48,13 @@ func runRefund(c call) (ledger.Result, error) {
 // record records a refund or an undo. An undo is final, so a refund that arrives after it counts as a repeat.
 func (f refundIntake) record(c *ledger.Command) (replayed bool, err error) {
 	known := f.History.Refund(c.ID)
+	if known == nil {
+		known = f.claimable(c)
+	}
+
+	if isClaim := known != nil && known.ID != c.ID && c.Op == ledger.OpRefundOrder; isClaim {
+		return true, f.recordClaim(c, known)
+	}
 	if known != nil && (c.Op == ledger.OpRefundOrder || known.Cancelled()) {
 		return true, f.recordRepeat(c, known)
 	}
@@ -97,7 +105,7 @@ func (f refundIntake) recordRepeat(c *ledger.Command, r *revision.Refund) error 
 	requested := r.IsRequested()
 	if c.Op == ledger.OpRefundOrder && requested {
 		if fields := r.Request.Differing(c.Order.Refund); len(fields) > 0 {
-			conflict := refundConflict(r.ID, fields...)
+			conflict := refundConflict(c.ID, fields...)
 			if r.Reversal != nil && !c.Order.Refund.Everything {
 				conflict.Instead += "; if this is the money of that reversal, undo the reversal first, or it counts twice"
 			}

@@ -31,6 +31,9 @@ func refundView(o *Order, s revision.Standing, r *revision.Refund) *ledger.Order
 	if note := freeLinesNote(o, s, r); note != "" {
 		notes = append(notes, note)
 	}
+	if r.Claim != "" {
+		notes = append(notes, ledger.Excerpt(r.ID)+" and "+ledger.Excerpt(r.Claim)+" count as one refund")
+	}
 	view.Note = strings.Join(notes, "; ")
 
 	for _, l := range r.Unmatched.Of(r.Request.Lines) {

@@ -61,10 +61,10 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 	}
 
 	firstStep := len(b.codeSteps)
-	unusableBefore, unpaidBefore := b.unusableRefunds(o), b.unpaidCards(o)
+	before := b.observeRefunds(o)
 
 	// Package order turns the command into steps on single benefits, and calls orderTransaction.Run with them.
-	result, runErr := o.Run(c, orderTransaction{b})
+	result, runErr := o.Run(b.asStorable(c), orderTransaction{b})
 	out.Result = result
 
 	// A rejected command may have changed the order as well, so the rest does not depend on runErr.
@@ -74,10 +74,7 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 	if err := b.reportProblems(c, o, runErr); err != nil {
 		return b.abort(err)
 	}
-	if err := b.s.Cases.Change(b.tx, b.now, unusableBefore, b.unusableRefunds(o), "the refund was undone"); err != nil {
-		return b.abort(err)
-	}
-	if err := b.s.Cases.Change(b.tx, b.now, unpaidBefore, b.unpaidCards(o), "its cause was undone, or the cards were paid for or returned"); err != nil {
+	if err := b.followRefunds(c, o, before); err != nil {
 		return b.abort(err)
 	}
 	return runErr

@@ -9,6 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/review"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Allocation returns the allocation of an attempt that has a quote.
@@ -16,6 +17,18 @@ func (t orderTransaction) Allocation(key ledger.OrderKey, attempt uint32) (*ledg
 	var v ledger.View
 	err := t.rows.LoadAllocation(&ledger.Command{Key: key, Attempt: attempt}, &v)
 	return v.Allocation, err
+}
+
+// asStorable returns c or, for a provisional return before format 11, a copy that is an ordinary return.
+func (b *batch) asStorable(c *ledger.Command) *ledger.Command {
+	isProvisional := c.Op == ledger.OpRefundOrder && c.Order.Refund != nil && c.Order.Refund.Provisional
+	if !isProvisional || b.s.db.KnownFormat() >= schema.Format11 {
+		return c
+	}
+
+	request := *c.Order.Refund
+	request.Provisional = false
+	return c.WithRefund(request)
 }
 
 // prefetchRefundedCards issues the reads that AreUnusable needs.
@@ -71,13 +84,15 @@ func (t orderTransaction) isUsable(a *ledger.Attempt) (bool, error) {
 	case budget.State == ledger.BudgetClosed: // if it was merged, its successor gets the refund
 		wallet, err := t.books.Bucket(a.Leg.Bucket)
 		return err == nil && !wallet.Value.MergedInto().IsZero(), err
-	case budget.State != ledger.BudgetOpen:
+	case budget.State != ledger.BudgetOpen, budget.Revoked:
 		return false, nil
 	case a.RedeemedCode() == "":
 		return true, nil
 	}
 
-	pays := func(code coupon.Code) bool { return code.StateAt(t.now).Live() && !code.Suspended() }
+	pays := func(code coupon.Code) bool {
+		return code.StateAt(t.now).Live() && !code.Suspended() && !code.HolderIsErased()
+	}
 	code, err := t.codes.Code(redeem.Key{Tenant: budget.ID.Tenant, ID: a.RedeemedCode()})
 	if code == nil || pays(*code) {
 		return true, err

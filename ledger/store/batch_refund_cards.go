@@ -1,7 +1,6 @@
 package store
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -45,20 +44,21 @@ func (t orderTransaction) SoldCards(c *ledger.Command) ([]revision.SoldCard, err
 		return nil, err
 	}
 
-	cards, trials := make([]revision.SoldCard, len(wallets)), make([]*ledger.Command, len(wallets))
+	voids := make([]*ledger.Command, len(wallets))
 	for i, wallet := range wallets {
-		cards[i].Wallet = wallet
-		trials[i] = cardChange(c, wallet, grants[i], 1)
-		trials[i].Terms.Size = ledger.UpTo
+		voids[i] = cardChange(c, wallet, grants[i], 0)
 	}
-	if err := t.loadCardChanges(trials); err != nil {
+	if err := t.loadCardChanges(voids); err != nil {
 		return nil, err
 	}
 
 	o := t.rows.Order(c.Key)
 	currency := o.History.Standing(o.Benefits).Account.Price.Currency
-	for i, trial := range trials {
-		if err := t.describeSale(&cards[i], trial, currency, c.Order.Refund.Cards.Override); err != nil {
+
+	cards := make([]revision.SoldCard, len(wallets))
+	for i, void := range voids {
+		cards[i].Wallet = wallets[i]
+		if err := t.describeSale(&cards[i], void, currency); err != nil {
 			return nil, err
 		}
 	}
@@ -127,49 +127,24 @@ func (b *batch) firstGrant(id ledger.BudgetID, rows []kv.KeyValue) (string, erro
 	return first.Grant, nil
 }
 
-// describeSale fills in a card from the receipt of its sale, and from a trial of its void.
-func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, currency string, withExpired bool) error {
-	grant := trial.NamedGrant()
+// describeSale fills in a card from the grant that its void names, unless that is no sale.
+func (b *batch) describeSale(card *revision.SoldCard, void *ledger.Command, currency string) error {
+	grant := void.NamedGrant()
 	if grant == "" {
 		return nil
 	}
 
-	sale := b.rows.Receipt(trial.Budget.Tenant, grant).Value
-	isSale := sale.IsFundOf(trial.Budget) && trial.CreditedOrder(sale) == ""
-	if !isSale {
-		return nil
-	}
-
-	wallet, _ := b.books.Cached(trial.Budget)
-	card.Grant, card.Returns = grant, sale.Returns
-	card.Value, card.Price = sale.Sale(wallet, currency)
-
-	balance, err := b.books.Bucket(ledger.BucketID{Budget: trial.Budget})
-	if err != nil {
+	v := ledger.BudgetView{Now: b.now}
+	v.Budget, _ = b.books.Cached(void.Budget)
+	if err := b.loadBalances(void, &v); err != nil {
 		return err
 	}
 
-	// A card of 50 has paid 40. Its void gets back only 10, whether it keeps the 40 or turns them into debt.
-	card.Voided = voidedOf(sale) - balance.Value.Debt()
-	if sale.Voided {
-		return nil
+	var isSale bool
+	err := b.books.WithLots(func() { card.CardSale, isSale = v.CardSale(grant, currency) })
+	if isSale {
+		card.Grant = grant
 	}
-
-	card.IsHeld = balance.Value.Reserved > 0
-
-	trial.Amount = card.Value
-	card.Unspent, err = b.lossBy(trial)
-
-	hasNothingUnspent := errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget})
-	if err != nil && !hasNothingUnspent {
-		return err
-	}
-	if !withExpired {
-		return nil
-	}
-
-	trial.Terms.Spent = ledger.OweSpent
-	_, card.Expired, err = b.tryVoid(trial)
 	return err
 }
 
@@ -195,7 +170,7 @@ func (t orderTransaction) MoveCards(c *ledger.Command, cards []revision.TakenCar
 
 	// A rejection after the first card has changed would abort the whole batch.
 	for _, change := range changes {
-		if _, err := t.lossBy(change); err != nil {
+		if err := t.checkBudgetCommand(change); err != nil {
 			return err
 		}
 	}
@@ -231,7 +206,7 @@ func (b *batch) countReturn(c *ledger.Command, card revision.TakenCard) {
 // The shop voids a card of 100, and the return of its line gives the 100 back. After the undo, the customer would have 200.
 func (b *batch) checkReturnedCard(c *ledger.Command, d *ledger.BudgetDecision) *ledger.Rejection {
 	followsReturn := c == b.review.Exempt
-	if c.Op != ledger.OpUndoVoid || followsReturn || d.Grant == nil || voidedOf(d.Grant) >= d.Grant.Returns.Value {
+	if c.Op != ledger.OpUndoVoid || followsReturn || d.Grant == nil || d.Grant.VoidedAmount() >= d.Grant.Returns.Value {
 		return nil
 	}
 
@@ -240,11 +215,6 @@ func (b *batch) checkReturnedCard(c *ledger.Command, d *ledger.BudgetDecision) *
 		Message: "is the sale of a gift card that a return has taken back",
 		Instead: "undo that return first (coffer order return --undo), or grant the amount again (coffer wallet grant)",
 	}
-}
-
-// voidedOf returns what the voids that stand have taken of a sale.
-func voidedOf(sale *ledger.BudgetReceipt) int64 {
-	return sale.Voids.Reduced + sale.Voids.Whole + sale.Voids.Pooled
 }
 
 // loadCardChanges reads the wallets, receipts and lots of all changes together.

@@ -7,9 +7,35 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
 )
+
+// refundEffects is what the refunds of an order call for, apart from their steps.
+type refundEffects struct {
+	// ofRefunds and ofCards are cases. unpaid is what the latter are about.
+	ofRefunds, ofCards []casefile.Case
+	unpaid             []revision.UnpaidCards
+}
+
+func (b *batch) observeRefunds(o *rows.Order) refundEffects {
+	unpaid := b.unpaidCards(o)
+	return refundEffects{ofRefunds: append(b.unusableRefunds(o), b.claimedReturns(o)...), ofCards: casesOfCards(o, unpaid), unpaid: unpaid}
+}
+
+// followRefunds opens and closes the cases, and freezes the gift cards, for what the command c has changed since before.
+func (b *batch) followRefunds(c *ledger.Command, o *rows.Order, before refundEffects) error {
+	after := b.observeRefunds(o)
+
+	if err := b.s.Cases.Change(b.tx, b.now, before.ofRefunds, after.ofRefunds, "the refund was undone"); err != nil {
+		return err
+	}
+	if err := b.s.Cases.Change(b.tx, b.now, before.ofCards, after.ofCards, "its cause was undone, or the cards were paid for or returned"); err != nil {
+		return err
+	}
+	return b.stopBoughtCards(c, o, before.unpaid, after.unpaid)
+}
 
 // unusableRefunds returns a case for each refund whose value has not reached the customer. A gift card has paid 40, and has
 // expired when the goods come back: the order is balanced, but the customer has neither the goods nor the 40.
@@ -42,7 +68,7 @@ func (b *batch) unusableRefunds(o *rows.Order) (found []casefile.Case) {
 		}
 
 		const format = "refund %s has returned %s, which the customer cannot spend; either make that value usable " +
-			"(coffer card extend, card replace or budget unfreeze) or grant it anew (coffer wallet grant), and close this case"
+			"(coffer card extend, card replace or campaign unfreeze) or grant it anew (coffer wallet grant), and close this case"
 		c.Subject = o.ID + "/" + r.ID
 		c.Evidence = ledger.Truncate(fmt.Sprintf(format, ledger.Excerpt(r.ID), strings.Join(parts, " and ")), casefile.MaxText)
 		found = append(found, c)
@@ -50,14 +76,18 @@ func (b *batch) unusableRefunds(o *rows.Order) (found []casefile.Case) {
 	return found
 }
 
-// unpaidCards returns a case for the gift cards that each return or goodwill has left valid, and one for those that a reversal
-// has left unpaid. As with unusableRefunds, only the command that changes this list opens a case.
-func (b *batch) unpaidCards(o *rows.Order) (found []casefile.Case) {
+// unpaidCards returns the gift cards of an order whose price has gone back. A preview needs none.
+func (b *batch) unpaidCards(o *rows.Order) []revision.UnpaidCards {
 	if b.dryRun {
 		return nil
 	}
+	return o.History.UnpaidCards(o.Benefits)
+}
 
-	for _, cards := range o.History.UnpaidCards(o.Benefits) {
+// casesOfCards returns a case for the gift cards that each return or goodwill has left valid, and one for those that a reversal
+// has left unpaid. As with unusableRefunds, only the command that changes this list opens a case.
+func casesOfCards(o *rows.Order, unpaid []revision.UnpaidCards) (found []casefile.Case) {
+	for _, cards := range unpaid {
 		c := casefile.Case{
 			Tenant: o.Tenant, Kind: casefile.SoldCardUnpaid, Order: o.ID, Subject: o.ID + "/" + cards.Cause.ID,
 			Amount: cards.Price, Currency: cards.Currency,
@@ -74,6 +104,40 @@ func (b *batch) unpaidCards(o *rows.Order) (found []casefile.Case) {
 		const format = "%s gift cards of %s (line %s), which Coffer has not voided; void their sale (coffer wallet void), " +
 			"and close this case"
 		c.Evidence = fmt.Sprintf(format, cause, money.Text(cards.Price, cards.Currency), ledger.Excerpt(cards.Line))
+		if cards.FollowReversal() && len(o.History.Cards) > 0 {
+			c.Evidence = ledger.Truncate(c.Evidence+"; the order freezes those that it has bought: "+listWallets(o.History.Cards), casefile.MaxText)
+		}
+		found = append(found, c)
+	}
+	return found
+}
+
+func listWallets(cards []revision.BoughtCard) string {
+	var names []string
+	for _, card := range cards {
+		names = append(names, card.Wallet)
+	}
+	return strings.Join(names, ", ")
+}
+
+// claimedReturns returns a case for each provisional return or goodwill that a later call has claimed. Two mugs may really
+// have come back, one to support and one to the shop, and the customer is then owed only one.
+func (b *batch) claimedReturns(o *rows.Order) (found []casefile.Case) {
+	if b.dryRun {
+		return nil
+	}
+
+	for i := range o.History.Refunds {
+		r := &o.History.Refunds[i]
+		if r.Claim == "" || r.Undone {
+			continue
+		}
+
+		const format = "refund %s is taken for a repeat of %s, which a person has entered with the same units or goodwill; " +
+			"if they are two, enter the second under a new ID (coffer order return), and close this case"
+		c := casefile.Case{Tenant: o.Tenant, Kind: casefile.ReturnClaimed, Order: o.ID, Subject: o.ID + "/" + r.Claim}
+		c.Amount, c.Currency = r.Return.Price()+r.Request.Goodwill, o.History.Funding().Accounted().Price.Currency
+		c.Evidence = fmt.Sprintf(format, ledger.Excerpt(r.Claim), ledger.Excerpt(r.ID))
 		found = append(found, c)
 	}
 	return found

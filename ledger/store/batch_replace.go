@@ -6,7 +6,7 @@ import "github.com/coffer-ledger/coffer/ledger"
 // grant while the FUND waits for approval.
 func (b *batch) runReplacement(fund *ledger.Command, out *Applied) error {
 	void := fund.Replacement()
-	if _, err := b.lossBy(void); err != nil {
+	if err := b.checkBudgetCommand(void); err != nil {
 		return err
 	}
 
@@ -26,29 +26,24 @@ func (b *batch) runReplacement(fund *ledger.Command, out *Applied) error {
 	return nil
 }
 
-// lossBy returns by how much a void would lower its wallet's balance, or its rejection. It does not apply the void.
-func (b *batch) lossBy(void *ledger.Command) (int64, error) {
-	loss, _, err := b.tryVoid(void)
-	return loss, err
+// checkBudgetCommand returns the rejection of a budget command, if there is one. It does not apply the command.
+func (b *batch) checkBudgetCommand(c *ledger.Command) error {
+	_, err := b.decideBudgetCommand(c, &ledger.BudgetView{Now: b.now})
+	return err
 }
 
-// tryVoid is like lossBy, and also returns how much the void would take that has expired.
-func (b *batch) tryVoid(void *ledger.Command) (loss, expired int64, _ error) {
-	v := ledger.BudgetView{Now: b.now}
-	if err := b.loadBudgetView(void, &v); err != nil {
-		return 0, 0, err
+// decideBudgetCommand loads v for a budget command, and returns the result that the command will have, or its rejection.
+func (b *batch) decideBudgetCommand(c *ledger.Command, v *ledger.BudgetView) (*ledger.Result, error) {
+	if err := b.loadBudgetView(c, v); err != nil {
+		return nil, err
 	}
 
 	var d ledger.BudgetDecision
-	if err := b.books.WithLots(func() { d = ledger.DecideBudget(&v, void) }); err != nil {
-		return 0, 0, err
+	if err := b.books.WithLots(func() { d = ledger.DecideBudget(v, c) }); err != nil {
+		return nil, err
 	}
-
-	switch {
-	case d.Rejection != nil:
-		return 0, 0, d.Rejection
-	case d.Result.Replayed:
-		return 0, 0, nil
+	if d.Rejection != nil {
+		return nil, d.Rejection
 	}
-	return v.Buckets[0].Available - d.Result.Totals.Available, d.Result.Outcome.Expired, nil
+	return &d.Result, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
 // maxCardReleases is the number of holds that one transaction ends.
@@ -27,24 +28,23 @@ func (s *Store) RevokeCode(ctx context.Context, tenant, id, reason string) (code
 	return code, replayed, err
 }
 
-// endRevokedHolds releases the holds that the revoked codes of a wallet have taken. Those can no longer be spent, but a
-// thief's cart that kept 50 of a card of 80 would leave only 30 to the owner's new code.
+// endRevokedHolds releases the holds that the revoked codes of a wallet have taken, and all its holds if it has no other
+// code. Those can no longer be spent, but a thief's cart that kept 50 of a card of 80 would leave only 30 to the owner's
+// new code.
 func (s *Store) endRevokedHolds(ctx context.Context, wallet ledger.BudgetID) error {
-	holds, err := s.holdsOfCodes(ctx, wallet)
+	holds, err := s.holdsOfCard(ctx, wallet)
 	if err != nil {
 		return err
 	}
 
-	revoked, err := s.revokedAmong(ctx, wallet.Tenant, holds)
+	holds, err = s.revokedAmong(ctx, wallet, holds)
 	if err != nil {
 		return err
 	}
 
 	var releases []*ledger.Command
 	for _, h := range holds {
-		if revoked[h.codeID] {
-			releases = append(releases, &ledger.Command{Op: ledger.OpRelease, Key: h.key, Attempt: h.attempt, ID: ownid.Revocation})
-		}
+		releases = append(releases, &ledger.Command{Op: ledger.OpRelease, Key: h.key, Attempt: h.attempt, ID: ownid.Revocation})
 	}
 
 	for page := range slices.Chunk(releases, maxCardReleases) {
@@ -63,17 +63,17 @@ func (s *Store) endRevokedHolds(ctx context.Context, wallet ledger.BudgetID) err
 	return nil
 }
 
-// codeHold is an open hold that a code has taken.
-type codeHold struct {
+// cardHold is an open hold of a gift card. codeID is empty if its call has named the wallet.
+type cardHold struct {
 	key     ledger.OrderKey
 	attempt uint32
 	codeID  string
 }
 
-// holdsOfCodes returns the open holds that codes have taken from a wallet. No index lists them without a delay, so it adds
-// up the wallet's entries, of which a gift card has few.
-func (s *Store) holdsOfCodes(ctx context.Context, wallet ledger.BudgetID) ([]codeHold, error) {
-	held := map[codeHold]int64{}
+// holdsOfCard returns the open holds of a wallet. No index lists them without a delay, so it adds up the wallet's entries,
+// of which a gift card has few.
+func (s *Store) holdsOfCard(ctx context.Context, wallet ledger.BudgetID) ([]cardHold, error) {
+	held := map[cardHold]int64{}
 	for page, more := (db.Page{Size: db.MaxPageSize}), true; more; more = page.Token != "" {
 		entries, next, err := s.Views.Entries(ctx, wallet, nil, page)
 		if err != nil {
@@ -82,9 +82,9 @@ func (s *Store) holdsOfCodes(ctx context.Context, wallet ledger.BudgetID) ([]cod
 		page.Token = next
 
 		for _, e := range entries {
-			h := codeHold{ledger.OrderKey{Tenant: wallet.Tenant, Order: e.Order, Benefit: e.Benefit}, e.Attempt, e.CodeID}
+			h := cardHold{ledger.OrderKey{Tenant: wallet.Tenant, Order: e.Order, Benefit: e.Benefit}, e.Attempt, e.CodeID}
 			held[h] += e.Delta.Reserved
-			if h.codeID == "" || held[h] == 0 {
+			if held[h] == 0 {
 				delete(held, h)
 			}
 		}
@@ -92,26 +92,35 @@ func (s *Store) holdsOfCodes(ctx context.Context, wallet ledger.BudgetID) ([]cod
 	return slices.SortedFunc(maps.Keys(held), compareHolds), nil
 }
 
-func compareHolds(a, b codeHold) int {
+func compareHolds(a, b cardHold) int {
 	return cmp.Or(cmp.Compare(a.key.Order, b.key.Order), cmp.Compare(a.key.Benefit, b.key.Benefit))
 }
 
-// revokedAmong reports which of the codes of the holds are revoked, by their IDs.
-func (s *Store) revokedAmong(ctx context.Context, tenant string, holds []codeHold) (map[string]bool, error) {
-	revoked := map[string]bool{}
-	for _, h := range holds {
-		revoked[h.codeID] = false
-	}
-	ids := slices.Collect(maps.Keys(revoked))
-
-	err := s.db.Read(ctx, func(r kv.Reader) error {
-		codes, err := db.Gather(r, ids, func(r kv.Reader, id string) (*coupon.Code, error) {
-			return schema.Codes.Get(s.keys, r, s.keys.Code(tenant, id))
+// revokedAmong returns those holds of a wallet that a revocation has stopped.
+func (s *Store) revokedAmong(ctx context.Context, wallet ledger.BudgetID, holds []cardHold) (revoked []cardHold, err error) {
+	err = s.db.Read(ctx, func(r kv.Reader) error {
+		row := r.Get(s.keys.Budget(wallet))
+		codes, err := db.Gather(r, holds, func(r kv.Reader, h cardHold) (*coupon.Code, error) {
+			if h.codeID == "" {
+				return nil, nil
+			}
+			return schema.Codes.Get(s.keys, r, s.keys.Code(wallet.Tenant, h.codeID))
 		})
-		for i, code := range codes {
-			revoked[ids[i]] = code != nil && code.State == coupon.Revoked
+		if err != nil {
+			return err
 		}
-		return err
+		card, err := views.AwaitBudget(row, wallet)
+		if err != nil {
+			return err
+		}
+
+		revoked = nil
+		for i, code := range codes {
+			if card.Revoked || code != nil && code.State == coupon.Revoked {
+				revoked = append(revoked, holds[i])
+			}
+		}
+		return nil
 	})
 	return revoked, err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -28,6 +29,8 @@ type CardRequest struct {
 	By  ledger.Caller
 	// Text is the code, or empty to generate one.
 	Text string
+	// Order is the order that has bought the card of a sale, or empty.
+	Order string
 }
 
 // SoldWallet returns the wallet that the request's sale creates.
@@ -46,11 +49,16 @@ type Card struct {
 	Replayed bool
 	// PriceIgnored is [ledger.Result.PriceIgnored] of a sale.
 	PriceIgnored bool
+	// OrderIgnored is set if only the repeat of a sale names an order.
+	OrderIgnored bool
 }
 
 // SellCard creates a wallet, grants it fund and creates its code, in one transaction. After APPROVAL_REQUIRED the wallet
 // and the code exist, and after any other rejection nothing does. holder may be empty.
 func (s *Store) SellCard(ctx context.Context, req CardRequest, fund ledger.Command, holder string) (Card, error) {
+	if r := ledger.CheckOptionalID("order_id", req.Order); r != nil {
+		return Card{}, r
+	}
 	req.Wallet = req.SoldWallet()
 	create := createWallet(fund.Currency)
 	if fund.TTL == 0 && fund.Terms == nil {
@@ -65,6 +73,7 @@ func (s *Store) SellCard(ctx context.Context, req CardRequest, fund ledger.Comma
 		}
 	}
 	var funded Applied
+	var orderIgnored bool
 	card, err := s.issueCard(ctx, &req, cmds, func(b *batch, code *coupon.Code, exists bool) error {
 		wallet, err := b.books.Budget(req.Wallet)
 		if err != nil {
@@ -91,16 +100,24 @@ func (s *Store) SellCard(ctx context.Context, req CardRequest, fund ledger.Comma
 				return err
 			}
 		}
-		if funded, _, err = b.runInTurn(cmds...); err != nil || awaitsApproval(funded.Err) {
+		if funded, _, err = b.runInTurn(cmds...); err != nil {
 			return err
 		}
-		return funded.Err
+		if funded.Err != nil && !awaitsApproval(funded.Err) {
+			return funded.Err
+		}
+
+		if !exists {
+			return b.addToOrder(req.Order, &fund)
+		}
+		orderIgnored, err = b.compareOrder(req.Order, wallet)
+		return err
 	})
 	if err = cmp.Or(err, funded.Err); err != nil {
 		return Card{}, err
 	}
 
-	card.PriceIgnored = funded.Result.PriceIgnored
+	card.PriceIgnored, card.OrderIgnored = funded.Result.PriceIgnored, orderIgnored
 	return card, nil
 }
 
@@ -124,8 +141,8 @@ func (b *batch) soldOtherwise(fund *ledger.Command) bool {
 	return err == nil && wallet.Value.Grants != nil && !b.rows.Receipt(fund.Budget.Tenant, fund.ID).Exists
 }
 
-// ReplaceCard revokes the codes of a gift card, ends their holds, and creates a code with the holder and the terms of the
-// latest.
+// ReplaceCard revokes the codes of a gift card, ends their holds, and creates a code with the terms of the latest, and with
+// its holder unless that is erased.
 func (s *Store) ReplaceCard(ctx context.Context, req CardRequest, reason string) (Card, error) {
 	if r := coupon.CheckReason(reason); r != nil {
 		return Card{}, r
@@ -143,6 +160,9 @@ func (s *Store) ReplaceCard(ctx context.Context, req CardRequest, reason string)
 		}
 		latest := slices.MaxFunc(old, func(a, b coupon.Code) int { return a.Created.Compare(b.Created) })
 		code.Terms, code.Holder, code.Assigned = latest.Terms, latest.Holder, latest.Assigned
+		if latest.HolderIsErased() {
+			code.Holder = ""
+		}
 		revoked = 0
 		for _, c := range old {
 			if c.State == coupon.Revoked {
@@ -214,6 +234,9 @@ func (s *Store) issueCard(
 		b := s.newBatch(tx, s.db.Now())
 		b.issuesCard = true
 		b.books.PrefetchAll(req.Wallet)
+		if req.Order != "" {
+			b.rows.PrefetchOrder(ledger.OrderKey{Tenant: req.Wallet.Tenant, Order: req.Order})
+		}
 		if err := b.load(nil, cmds); err != nil {
 			return err
 		}
@@ -231,6 +254,10 @@ func (s *Store) issueCard(
 		}
 		card = Card{Code: code, Replayed: exists && !(wrote && a.MayHaveCommitted)}
 		b.flush()
+
+		if wallet, _ := b.books.Cached(req.Wallet); wallet != nil && wallet.Revoked {
+			return coupons.MarkRevokedCards(tx, s.db, req.Wallet)
+		}
 		return nil
 	})
 	if err != nil {

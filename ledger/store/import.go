@@ -121,6 +121,9 @@ func (s *Store) Import(ctx context.Context, req Import) (results []Imported, err
 		if err := sums.StartCards(tx, s.db, m.now, m.newCards); err != nil {
 			return err
 		}
+		if err := coupons.MarkRevokedCards(tx, s.db, m.changedCards...); err != nil {
+			return err
+		}
 		return tally.Update(tx, tx, s.keys, m.counted)
 	})
 	switch {
@@ -160,6 +163,8 @@ type importer struct {
 	newCodes    int64
 	// newCards counts the new codes of each wallet that existed before its record.
 	newCards map[ledger.BudgetID]int
+	// changedCards lists the wallets whose [ledger.Budget.Revoked] may change.
+	changedCards []ledger.BudgetID
 	// counted lists the codes whose uses may change.
 	counted []tally.Code
 }

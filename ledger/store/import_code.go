@@ -79,6 +79,18 @@ func (m *importer) countNewCard(c *codeImport) {
 	}
 }
 
+// noteChangedCard notes a code that may stop its gift card, or revive it.
+func (m *importer) noteChangedCard(code *coupon.Code) {
+	if code.Kind != coupon.GiftCard {
+		return
+	}
+
+	wallet, _ := m.books.Cached(code.Budget)
+	if wallet != nil && wallet.Revoked != (code.State == coupon.Revoked) {
+		m.changedCards = append(m.changedCards, code.Budget)
+	}
+}
+
 // readCode returns the ID of a code's text, and the stored code or nil.
 func (m *importer) readCode(r kv.Reader, text string) (id string, c *coupon.Code, err error) {
 	canonical, rej := coupon.Canonical("code", text)
@@ -233,6 +245,7 @@ func (m *importer) putCode(c *codeImport, out *Imported) {
 		}
 	}
 	schema.Codes.Put(m.s.keys, m.tx, c.old, c.next)
+	m.noteChangedCard(c.next)
 	if c.total != nil {
 		c.total.Replace(schema.PastUse{Stated: c.Used, Listed: c.total.Value.Listed})
 	}

@@ -61,6 +61,16 @@ func (m *importer) planReplacement(w *balanceImport, out *Imported) ([]*ledger.C
 	return []*ledger.Command{w.fund}, nil
 }
 
+// lossBy returns by how much the void of an earlier version lowers its wallet's balance, or its rejection.
+func (m *importer) lossBy(void *ledger.Command) (int64, error) {
+	v := ledger.BudgetView{Now: m.now}
+	result, err := m.decideBudgetCommand(void, &v)
+	if err != nil || result.Replayed {
+		return 0, err
+	}
+	return v.Buckets[0].Available - result.Totals.Available, nil
+}
+
 // hasCurrentTerms reports whether w.fund differs from the latest version in its amount and price at most.
 func (w *balanceImport) hasCurrentTerms() bool {
 	current := *w.current

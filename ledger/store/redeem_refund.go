@@ -107,8 +107,7 @@ func (b *batch) planCredits(c *ledger.Command, d *ledger.Decision) (*ledger.Comm
 	}
 
 	// Finding a rejection after the refund is applied would abort the whole batch.
-	_, err := b.lossBy(change)
-	return change, err
+	return change, b.checkBudgetCommand(change)
 }
 
 // moveCredits applies a change of [batch.planCredits], once the campaign has got back the given part of the grant.

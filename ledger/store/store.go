@@ -165,7 +165,7 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	s.Coupons.UseApprovals(approvalStore)
 	s.Regions = regions.New(database, caseStore, s.Views, s.Limits, s.Coupons)
 	s.Privacy, s.keep = privacy.New(database, s.Views, s.Lists, opt.KeepAttributes), opt.KeepAttributes
-	s.Migration = migrate.New(database, s.Views, caseStore)
+	s.Migration = migrate.New(database, s.Views, caseStore, s.endRevokedHolds)
 	var err error
 	if s.vault, err = vault.Install(database, opt.KeyFile); err != nil {
 		return nil, err

@@ -52,6 +52,13 @@ func lastDayField(v *visit) field {
 	}
 }
 
+func buyingOrderField(v *visit) field {
+	return field{
+		Name: "order", Label: "Order", Hint: "The paid order that has bought the card. A chargeback then freezes the card",
+		Value: v.arg("order"), Optional: true, Max: maxIDBytes,
+	}
+}
+
 func printedCodeField() field {
 	return field{Name: "code", Label: "Code", Hint: "Of a printed card. Empty: generate one", Optional: true, Max: maxIDBytes}
 }
@@ -91,7 +98,7 @@ func (v *visit) confirmSellCard() (*confirmation, error) {
 		Title: "Sell a gift card", Area: "Wallets", Button: "Create card", Back: v.To("wallets"),
 		Text: "Anyone who knows the card's code can spend its balance.",
 		Fields: append(creditFields(v),
-			noticeField(v), originField(v), priceField(v), reasonField(v, "Such as the order in which it was bought")),
+			noticeField(v), originField(v), priceField(v), buyingOrderField(v), reasonField(v, "Recorded in the ledger")),
 	}
 	v.withTwoSteps(form, func() error {
 		g, err := v.newCredits()
@@ -115,7 +122,7 @@ func (v *visit) sellCard() (string, error) {
 	res, err := v.credits.SellGiftCard(v.ctx, &cofferv1.SellGiftCardRequest{
 		IdempotencyKey: g.GetIdempotencyKey(), AmountMinor: g.GetAmountMinor(), Currency: g.GetCurrency(),
 		ExpireTime: g.GetExpireTime(), Notice: g.GetNotice(), Code: v.takeCode(), Free: v.arg("origin") == freeOrigin,
-		PriceMinor: g.PriceMinor, PriceCurrency: g.GetPriceCurrency(),
+		PriceMinor: g.PriceMinor, PriceCurrency: g.GetPriceCurrency(), OrderId: v.arg("order"),
 	})
 	return v.successURL(err, "code", "id", res.GetCodeId())
 }
@@ -174,11 +181,6 @@ func (v *visit) previewCardEnd(form *confirmation) error {
 
 	before, after := card.GetExpireTime(), m.GetExpireTime()
 	form.Changes = append(form.Changes, change{"Ends", v.End(before), v.End(after)})
-
-	if endsEarlier := after != nil && (before == nil || after.AsTime().Before(before.AsTime())); endsEarlier {
-		form.Button, form.Danger = "Shorten the card", true
-		form.Notes = append(form.Notes, "This makes the card end earlier. Its holder loses what is not spent by then.")
-	}
 	return nil
 }
 

@@ -9,29 +9,21 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-func TestExtendSaysThatItShortens(t *testing.T) {
+func TestExtendNeverShortens(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
 	end := timestamppb.New(time.Date(2030, 6, 30, 23, 59, 59, 999e6, time.UTC))
 	dated, _ := d.sellCard(&cofferv1.SellGiftCardRequest{Code: "GIFT-3C5V-8W2Z-AAAA", ExpireTime: end})
 	endless, _ := d.sellCard(&cofferv1.SellGiftCardRequest{Code: printedCard})
 
-	for _, tc := range []struct {
-		wallet, until, row string
-		shortens           bool
-	}{
-		{dated, "2030-06-29", "Ends 30 Jun 2030 29 Jun 2030", true},
-		{dated, "2030-06-30", "Ends 30 Jun 2030 30 Jun 2030", false},
-		{dated, "2031-01-05", "Ends 30 Jun 2030 5 Jan 2031", false},
-		{dated, "", "Ends 30 Jun 2030 never", false},
-		{endless, "2031-01-05", "Ends never 5 Jan 2031", true},
+	const refusal = "an extension never shortens a card"
+	for _, tc := range []struct{ wallet, until, want string }{
+		{dated, "2030-06-29", refusal},
+		{dated, "2030-06-30", "Ends 30 Jun 2030 30 Jun 2030"},
+		{dated, "2031-01-05", "Ends 30 Jun 2030 5 Jan 2031"},
+		{dated, "", "Ends 30 Jun 2030 never"},
+		{endless, "2031-01-05", refusal},
 	} {
-		p := d.b.preview(d.b.open("extend-card?id="+tc.wallet), "until", tc.until, "reason", "asked").text()
-		p.has(t, tc.row)
-		if tc.shortens {
-			p.has(t, "makes the card end earlier", "Shorten the card")
-		} else {
-			p.omits(t, "end earlier", "Shorten")
-		}
+		d.b.preview(d.b.open("extend-card?id="+tc.wallet), "until", tc.until, "reason", "asked").text().has(t, tc.want)
 	}
 }

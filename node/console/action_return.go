@@ -181,7 +181,7 @@ func (v *visit) returnRequest(s orderSummary) (*cofferv1.RefundOrderRequest, err
 
 	reason, err := v.attributedReason()
 	return &cofferv1.RefundOrderRequest{
-		OrderId: v.arg("id"), RefundId: "console-" + v.key, CorrelationId: reason,
+		OrderId: v.arg("id"), RefundId: "console-" + v.key, CorrelationId: reason, Provisional: true,
 		Lines: lines, Everything: everything, FeeMinor: fee, GoodwillMinor: goodwill, GoodwillLineId: v.arg("line"),
 		GiftCardWallets: v.returnedCards(), GiftCardNotIssued: v.arg("card_rule") == cardsNotIssued, GiftCardOverride: v.arg("card_rule") == cardsOverride,
 	}, err

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
@@ -32,6 +33,8 @@ func (s *creditService) SellGiftCard(ctx context.Context, m *cofferv1.SellGiftCa
 	if err != nil {
 		return nil, err
 	}
+	req.Order = m.GetOrderId()
+
 	fund, r := convert.GrantOf(tenantOf(ctx), &cofferv1.GrantRequest{
 		IdempotencyKey: req.Key, AmountMinor: m.GetAmountMinor(), Currency: m.GetCurrency(),
 		ExpireTime: m.GetExpireTime(), ExpiresIn: m.GetExpiresIn(), Free: m.GetFree(), Notice: m.GetNotice(),
@@ -60,8 +63,19 @@ func (s *creditService) SellGiftCard(ctx context.Context, m *cofferv1.SellGiftCa
 		return nil, err
 	}
 	return &cofferv1.SellGiftCardResponse{
-		Wallet: w, Replayed: card.Replayed, Code: card.Code.Text, CodeId: card.Code.ID, Warning: priceWarning(card.PriceIgnored),
+		Wallet: w, Replayed: card.Replayed, Code: card.Code.Text, CodeId: card.Code.ID, Warning: saleWarning(card),
 	}, nil
+}
+
+func saleWarning(card store.Card) string {
+	var warnings []string
+	if card.PriceIgnored {
+		warnings = append(warnings, priceWarning(true))
+	}
+	if card.OrderIgnored {
+		warnings = append(warnings, "the order is ignored, because the first sale with this idempotency key has recorded none")
+	}
+	return strings.Join(warnings, "; ")
 }
 
 func (s *creditService) ExtendGiftCard(ctx context.Context, m *cofferv1.ExtendGiftCardRequest) (*cofferv1.ExtendGiftCardResponse, error) {

@@ -34,5 +34,7 @@
 //   - expired-card: Money that returns to an expired card or store credit is spendable for 30 days (package lots).
 //   - returned-card: A return takes back the gift cards that its lines have bought, or is refused (package revision).
 //   - sold-card: A gift card whose price has gone back all the same gets a case (package revision).
+//   - bought-card: A sale may name its order, which freezes the card while a reversal leaves it unpaid (package revision).
+//   - provisional-return: The shop's report of a return that a person has entered counts as its repeat (package revision).
 //   - sold-card-format-8: An order from before store format 9 does not remember which lines are gift cards (package order).
 package basket

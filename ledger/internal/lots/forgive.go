@@ -27,6 +27,16 @@ func (t *Tx) pardon(voided *Lot, amount int64) Allocation {
 	return Allocation{Source: l.ID, Order: w.tick(), Amount: amount}
 }
 
+// Pardoned returns how much the voids that stand have forgiven of a lot.
+func (t *Tx) Pardoned(l *Lot) (sum int64) {
+	for _, a := range l.Voided {
+		if t.isPardon(a) {
+			sum += a.Amount
+		}
+	}
+	return sum
+}
+
 func (t *Tx) isPardon(a Allocation) bool { return !a.IsDebt && t.lot(a.Source).Pardon }
 
 // revokePardons lets a lot pay again for up to amount of what its voids have forgiven, and returns how much that was.

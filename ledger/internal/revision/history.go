@@ -48,6 +48,8 @@ type Bindings struct {
 	Owing   Owing
 
 	Collecting Collecting
+	// Cards lists the gift cards whose sales have named the order, the oldest first.
+	Cards []BoughtCard
 	// Logged counts the entries of the order's log.
 	Logged uint32
 }

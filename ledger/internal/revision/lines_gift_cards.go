@@ -20,6 +20,9 @@ type UnpaidCards struct {
 	Currency string
 }
 
+// FollowReversal reports whether the cards are unpaid because a payment has gone back, and not after a return or goodwill.
+func (u UnpaidCards) FollowReversal() bool { return u.Cause.Return == nil }
+
 // UnpaidCards returns the gift cards that each return or goodwill has left valid, and then those that the customer still has without paying for them.
 func (h *History) UnpaidCards(benefits Benefits) (all []UnpaidCards) {
 	var kept UnpaidCards
@@ -104,12 +107,16 @@ func (h *History) cardsLeftUnpaid(r *Refund, benefits Benefits) UnpaidCards {
 
 	// An edit has added a card of 50 to one of 200, and its payment is reversed. The first revision applies again, and pays
 	// only for the 200.
-	accepted := s.Account.Returns.Waived > 0
-	lacksMoney := s.Gap.Verdict == ledger.VerdictUnpaid || s.Gap.Verdict == ledger.VerdictUnderpaid || accepted
-	if s.Paid.hasLines() && !lacksMoney {
+	if s.Paid.hasLines() && !s.lacksMoney() {
 		cards.Remove(Lines{s, s.Paid}.listed().GiftCards())
 	}
 	return h.describeCards(cards, bought.Number)
+}
+
+// lacksMoney reports whether the customer has given less than the total, even if a person has accepted that.
+func (s Standing) lacksMoney() bool {
+	accepted := s.Account.Returns.Waived > 0
+	return s.Gap.Verdict == ledger.VerdictUnpaid || s.Gap.Verdict == ledger.VerdictUnderpaid || accepted
 }
 
 func (h *History) describeCards(cards *basket.Table, number uint64) UnpaidCards {

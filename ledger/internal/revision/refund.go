@@ -21,6 +21,8 @@ const (
 // Refund is the record of one refund ID. The receipts of the benefits say how much of it has been carried out.
 type Refund struct {
 	ID string
+	// Claim is the ID of the call that has claimed a provisional return, or empty. Either ID then names the refund.
+	Claim string
 	// Request is empty if the undo came first.
 	Request ledger.RefundRequest
 	// By, Correlation and Resent attribute the entries of the refund or, once it is undone, of the undo.

@@ -10,7 +10,7 @@ import (
 type Refunds []Refund
 
 func (rs Refunds) get(id string) *Refund {
-	return rs.find(func(r *Refund) bool { return r.ID == id })
+	return rs.find(func(r *Refund) bool { return r.HasID(id) })
 }
 
 // find returns the oldest refund that satisfies match, or nil.

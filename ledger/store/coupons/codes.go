@@ -121,6 +121,9 @@ func (s *Store) Create(ctx context.Context, req coupon.Request) (v *View, replay
 		if c.Kind != coupon.GiftCard {
 			return nil
 		}
+		if budget.Revoked {
+			return MarkRevokedCards(tx, s.db, c.Budget)
+		}
 		return sums.StartCards(tx, s.db, now, map[ledger.BudgetID]int{c.Budget: 1})
 	})
 	if err == nil && !replayed {
@@ -156,7 +159,10 @@ func (s *Store) Revoke(ctx context.Context, tenant, id, reason string) (v *View,
 		schema.Codes.Put(s.keys, tx, c, next)
 		s.publish(tx, next.Note(now, coupon.NoteRevoked))
 		s.Log(tx, next.Act(now, coupon.ActRevoked, db.Actor(ctx)))
-		return nil
+		if c.Kind != coupon.GiftCard {
+			return nil
+		}
+		return MarkRevokedCards(tx, s.db, c.Budget)
 	})
 	if err == nil && !replayed {
 		s.Totals.Revoked.Add(1)

@@ -27,11 +27,13 @@ type Migration struct {
 	keys  *schema.Keys
 	views *views.Views
 	cases *cases.Cases
+
+	endRevokedHolds EndHolds
 }
 
 // New returns the migration of the store in d.
-func New(d *db.DB, v *views.Views, c *cases.Cases) *Migration {
-	return &Migration{db: d, keys: &d.Keys, views: v, cases: c}
+func New(d *db.DB, v *views.Views, c *cases.Cases, endRevokedHolds EndHolds) *Migration {
+	return &Migration{db: d, keys: &d.Keys, views: v, cases: c, endRevokedHolds: endRevokedHolds}
 }
 
 // Progress describes a step after one of its pages.

@@ -55,6 +55,8 @@ func (m *Migration) steps() []step {
 
 		{"cases of carts", schema.Format11, origin.predatesOneOrder, table(schema.TableReservation), m.reviewOrders},
 		{"cases of orders", schema.Format11, origin.predatesOneOrder, table(schema.TableOrder), m.reviewOrders},
+		{"revoked cards", schema.Format11, origin.predatesOneOrder, table(schema.TableBudget), m.markRevokedCards},
+		{"holds of revoked cards", schema.Format11, origin.predatesOneOrder, table(schema.TableBudget), m.newHoldEnder().endHolds},
 	}
 }
 

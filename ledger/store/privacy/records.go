@@ -20,8 +20,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// anonymizeCode gives a coupon a random holder, so that nobody can redeem it. A gift card loses its holder instead:
-// whoever has its text can still spend what a refund puts on it.
+// anonymizeCode gives a personal coupon or gift card a random holder, so that nobody can redeem it.
 func (r *run) anonymizeCode(c *coupon.Code) finding {
 	var f finding
 	if c.Exceptions != nil {
@@ -43,10 +42,8 @@ func (r *run) anonymizeCode(c *coupon.Code) finding {
 	if c.Reason != "" {
 		c.Reason = ledger.ErasedAttribute
 	}
-	c.Holder, c.Claim.Inputs = ledger.ErasedAttribute+"-"+rand.Text(), ""
-	if c.Kind == coupon.GiftCard {
-		c.Holder, c.Claim.Key = "", ""
-	} else if c.Claim.Key != "" {
+	c.Holder, c.Claim.Inputs = coupon.ErasedHolderPrefix+rand.Text(), ""
+	if c.Claim.Key != "" {
 		c.Claim.Key = ledger.ErasedAttribute
 	}
 	return finding{kind: KindCode}

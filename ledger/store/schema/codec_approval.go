@@ -202,6 +202,7 @@ const (
 	approvalForgive                 // ledger.ForgiveSpent (format 10)
 	approvalTotal                   // Terms.Total (format 10)
 	approvalMistake                 // RefundRequest.NeverReceived (format 10)
+	approvalEntered                 // RefundRequest.Provisional (format 11)
 )
 
 // EncodeApproval encodes an approval request.
@@ -293,6 +294,7 @@ func EncodeApproval(r *approval.Request) []byte {
 	}
 	e.proposedBilling(&r.Command)
 	e.mark(approvalMistake, cart != nil && cart.Refund != nil && cart.Refund.NeverReceived)
+	e.mark(approvalEntered, cart != nil && cart.Refund != nil && cart.Refund.Provisional)
 	return e
 }
 
@@ -370,6 +372,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	d.proposedBilling(&r.Command)
 	if cart := r.Command.Order; cart != nil && cart.Refund != nil {
 		cart.Refund.NeverReceived = d.mark(approvalMistake)
+		cart.Refund.Provisional = d.mark(approvalEntered)
 	}
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)

@@ -41,8 +41,11 @@ const (
 
 // Tags of a budget alone.
 const (
-	budgetBecameCard tag = iota + 10 // format 6
-	budgetCodeless                   // format 11
+	budgetBecameCard   tag = iota + 10 // format 6
+	budgetCodeless                     // format 11
+	budgetRevoked                      // format 11
+	budgetSoldWith                     // format 11
+	budgetFrozenUnpaid                 // format 11
 )
 
 func (e *enc) alert(t tag, p *ledger.Policy) {
@@ -280,6 +283,9 @@ func EncodeBudget(b *ledger.Budget) []byte {
 		e.balances(&b.BecameCard.Balances)
 	})
 	e.mark(budgetCodeless, b.Codeless)
+	e.mark(budgetRevoked, b.Revoked)
+	e.tagged(budgetSoldWith, b.SoldWith != "", func() { e.str(b.SoldWith) })
+	e.mark(budgetFrozenUnpaid, b.FrozenUnpaid)
 	return e
 }
 
@@ -327,6 +333,9 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 		b.BecameCard = &ledger.CardStart{Time: d.time(), Seq: d.uvarint(), Balances: d.balances()}
 	})
 	b.Codeless = d.mark(budgetCodeless)
+	b.Revoked = d.mark(budgetRevoked)
+	d.tagged(budgetSoldWith, func() { b.SoldWith = d.str() })
+	b.FrozenUnpaid = d.mark(budgetFrozenUnpaid)
 	return b, d.end()
 }
 

@@ -186,6 +186,7 @@ func EncodeBindings(b *revision.Bindings) []byte {
 	e.mark(bindingsResent, b.Cause.Resent)
 	e.collecting(&b.Collecting)
 	e.tagged(bindingsLogged, b.Logged > 0, func() { e.uvarint(uint64(b.Logged)) })
+	e.boughtCards(b.Cards)
 	return e
 }
 
@@ -215,6 +216,7 @@ func DecodeBindings(v []byte) (revision.Bindings, error) {
 	b.Cause.Resent = d.mark(bindingsResent)
 	d.collecting(&b.Collecting)
 	d.tagged(bindingsLogged, func() { b.Logged = d.u32() })
+	b.Cards = d.boughtCards()
 	return b, d.end()
 }
 

@@ -122,3 +122,27 @@ func (d *dec) changeGiftCards(p *order.Change) {
 		}
 	})
 }
+
+// bindingsCards is the tag of the gift cards whose sales have named an order (format 11).
+const bindingsCards tag = bindingsLogged + 1
+
+func (e *enc) boughtCards(cards []revision.BoughtCard) {
+	e.tagged(bindingsCards, len(cards) > 0, func() {
+		e.uvarint(uint64(len(cards)))
+		for _, c := range cards {
+			e.str(c.Wallet)
+			e.svarint(c.Price)
+			e.uvarint(c.Revision)
+			e.flag(c.Stopped)
+		}
+	})
+}
+
+func (d *dec) boughtCards() (cards []revision.BoughtCard) {
+	d.tagged(bindingsCards, func() {
+		for range d.bounded(revision.MaxBoughtCards) {
+			cards = append(cards, revision.BoughtCard{Wallet: d.str(), Price: d.svarint(), Revision: d.uvarint(), Stopped: d.flag()})
+		}
+	})
+	return cards
+}

@@ -32,6 +32,9 @@ const refundNeverReceived tag = refundTakenCards + 1
 // refundCardsRefused marks a return that stands although it has failed the check of its gift cards (format 10).
 const refundCardsRefused tag = refundNeverReceived + 1
 
+// Tags of a provisional return, and of the ID that has claimed it (format 11).
+const refundProvisional, refundClaim tag = refundCardsRefused + 1, refundCardsRefused + 2
+
 // EncodeOrderRefund encodes a refund of an order.
 func EncodeOrderRefund(r *revision.Refund) []byte {
 	e := enc(make([]byte, 0, 128))
@@ -74,6 +77,8 @@ func EncodeOrderRefund(r *revision.Refund) []byte {
 	e.takenCards(r.Return)
 	e.mark(refundNeverReceived, r.Request.NeverReceived)
 	e.mark(refundCardsRefused, r.Return != nil && r.Return.CardsRefused)
+	e.mark(refundProvisional, r.Request.Provisional)
+	e.tagged(refundClaim, r.Claim != "", func() { e.str(r.Claim) })
 	return e
 }
 
@@ -108,6 +113,8 @@ func DecodeOrderRefund(tenant string, v []byte) (revision.Refund, error) {
 	if r.Return != nil {
 		r.Return.CardsRefused = d.mark(refundCardsRefused)
 	}
+	r.Request.Provisional = d.mark(refundProvisional)
+	d.tagged(refundClaim, func() { r.Claim = d.str() })
 	return r, d.end()
 }
 

@@ -203,6 +203,7 @@ var commandCopies = map[string]commandCopy{
 			{"Order.Benefits.Budget", nil, "CodeID determines it; TestCartDigestHasTheBudget covers a benefit without a code"},
 			{"Order.Channel Order.Lines.GiftCard Order.Lines.Tax", nil, "a retry may add them"},
 			{"Delivered Usage", nil, "an older node may have answered the first request without them"},
+			{"Order.Refund.Provisional", nil, "a store before format 11 has recorded the first request without it"},
 			{"Terms.Amends", nil, "an older receipt of the same request lacks it"},
 			{"Order.Repair", nil, "the order recognizes a repair by a fingerprint of its own"},
 			{"Order.Paid", nil, "a reported success is recognized by its payment's ID, not by the digest"},

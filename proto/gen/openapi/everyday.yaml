@@ -3423,7 +3423,7 @@ paths:
   /coffer.v1.CreditService/SellGiftCard:
     post:
       description: |-
-        SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid. To spend the card, send its code to HoldCart.
+        SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid, and name that order. To spend the card, send its code to HoldCart.
 
         The call creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again, but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
       operationId: sellGiftCard

@@ -18,7 +18,7 @@ func RefundOrderOf(tenant string, m *cofferv1.RefundOrderRequest) ledger.Command
 		c.Order.Refund = &ledger.RefundRequest{
 			Lines: refundLinesOf(m.GetLines()), Amounts: m.GetAmountsMinor(),
 			Everything: m.GetEverything(), KeepWallets: m.GetKeepWallets(), Payment: m.GetPaymentId(),
-			Fee: m.GetFeeMinor(), Goodwill: m.GetGoodwillMinor(), GoodwillLine: m.GetGoodwillLineId(),
+			Fee: m.GetFeeMinor(), Goodwill: m.GetGoodwillMinor(), GoodwillLine: m.GetGoodwillLineId(), Provisional: m.GetProvisional(),
 			Cards: ledger.ReturnedCards{Wallets: m.GetGiftCardWallets(), NotIssued: m.GetGiftCardNotIssued(), Override: m.GetGiftCardOverride()},
 		}
 		if m != nil {
@@ -84,7 +84,7 @@ func refundOrderMessage(c *ledger.Command) *cofferv1.RefundOrderRequest {
 		m.Everything, m.KeepWallets, m.PaymentId = r.Everything, r.KeepWallets, r.Payment
 		m.PaymentAmountMinor, m.ExpectedOwedMinor = r.PaymentAmount, c.Order.ExpectedOwed
 		m.FeeMinor, m.GoodwillMinor = r.Fee, r.Goodwill
-		m.GoodwillLineId = r.GoodwillLine
+		m.GoodwillLineId, m.Provisional = r.GoodwillLine, r.Provisional
 		m.GiftCardWallets, m.GiftCardNotIssued, m.GiftCardOverride = r.Cards.Wallets, r.Cards.NotIssued, r.Cards.Override
 	}
 	return m

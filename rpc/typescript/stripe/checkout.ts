@@ -27,6 +27,9 @@
  * Stripe may repeat an error for 24 hours. A lost dispute is a reversal that keeps gift cards spent. payOut also calls
  * `review` if a refund was undone in Coffer, but not at Stripe.
  *
+ * Gift cards that you sell: mark their lines as `giftCard`. When the order ships, call sellGiftCard with its `orderId`, so
+ * that a lost dispute freezes the card.
+ *
  * To run the tests, use `npm run test:stripe` in rpc/typescript.
  */
 import { isDeepStrictEqual } from "node:util";

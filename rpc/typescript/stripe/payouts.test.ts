@@ -221,7 +221,7 @@ async function boughtCard(orderId: string): Promise<[Purchase, () => Promise<unk
   p.payment("succeeded");
   await p.deliver();
 
-  const { wallet } = await p.card(5000);
+  const { wallet } = await p.card(5000, orderId);
   const lines = [{ lineId: "card", quantity: 1 }];
   return [p, () => dev.coffer.orders.refundOrder({ orderId, refundId: "return", lines, giftCardWallets: [wallet] })];
 }
@@ -233,6 +233,21 @@ test("a returned gift card is refunded once, and pays for nothing", async () => 
   await p.payOut();
   await assertRefunds(p, [5000]);
   await assert.rejects(p.spendCardElsewhere(5000, 1), { reason: "PAYMENT_TOO_LOW" });
+});
+
+test("a lost dispute freezes a bought gift card until it is won", async () => {
+  const [p] = await boughtCard("disputed-card");
+  const { wallet } = await p.card(5000);
+  const charge = (jobId: string) => dev.coffer.credits.charge({ wallet, jobId, amountMinor: 100n, currency: "USD" });
+
+  p.dispute("lost");
+  await p.deliver();
+  await assert.rejects(charge("while-lost"), { reason: "BUDGET_FROZEN" });
+
+  p.dispute("won");
+  await p.deliver();
+  await charge("after-appeal");
+  assert.equal((await dev.coffer.credits.getWallet({ wallet })).wallet?.balanceMinor, 4900n);
 });
 
 for (const use of ["spent", "held"]) {

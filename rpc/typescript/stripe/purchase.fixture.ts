@@ -236,11 +236,12 @@ export class Purchase {
     return { orderId: this.id, customer: this.id, address: this.address, currency: "USD", lines, discounts, codes };
   }
 
-  /** Returns the shopper's gift card of this value. The key of its sale is the name of its wallet. */
-  async card(value: number): Promise<{ wallet: string; code: string }> {
+  /** Returns the shopper's gift card of this value. The key of its sale is the name of its wallet, and orderId has bought it. */
+  async card(value: number, orderId?: string): Promise<{ wallet: string; code: string }> {
     const wallet = `card-${this.id}-${value}`;
     if (!this.cards.has(wallet)) {
-      const { code } = await this.dev.coffer.credits.sellGiftCard({ wallet, idempotencyKey: wallet, amountMinor: BigInt(value), currency: "USD" });
+      const sale = { wallet, orderId, idempotencyKey: wallet, amountMinor: BigInt(value), currency: "USD" };
+      const { code } = await this.dev.coffer.credits.sellGiftCard(sale);
       this.cards.set(wallet, code);
     }
     return { wallet, code: this.cards.get(wallet)! };

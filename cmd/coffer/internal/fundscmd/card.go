@@ -17,7 +17,7 @@ type Card struct {
 
 	Sell    cardSell    `cmd:"" help:"Create a gift card: its wallet, its balance and its code."`
 	Get     cardGet     `cmd:"" help:"Show a gift card by its code or its wallet."`
-	Extend  cardExtend  `cmd:"" help:"Change a gift card's end, also after it has passed."`
+	Extend  cardExtend  `cmd:"" help:"Give a gift card a later end, also after it has ended."`
 	Replace cardReplace `cmd:"" help:"Give a lost gift card a new code."`
 }
 
@@ -31,6 +31,7 @@ type cardSell struct {
 	Wallet             string        `help:"Name of the card's new wallet (default: derived from --key)." placeholder:"NAME"`
 	Code               string        `help:"Text of a printed card (default: generated)." placeholder:"CODE"`
 	Customer           string        `help:"The only customer who can pay with the card (default: anyone)." placeholder:"ID"`
+	Order              string        `help:"Paid order that has bought the card. If its payment is reversed, the card is frozen." placeholder:"ID"`
 	Free               bool          `help:"Count the credits as free, such as goodwill, rather than as bought."`
 	cli.KeyFlag        `embed:""`
 }
@@ -40,8 +41,11 @@ func (cardSell) Help() string {
 If the amount needs approval, repeat it afterwards to get the code. The key also names the
 card's grant, so "coffer wallet void" can cancel the sale.
 
+With --order, that order must have the verdict "ship" with nothing to collect, and its gift card
+lines must cover the prices of its cards.
+
 Example:
-  coffer card sell --amount 50.00 --currency EUR --expires-in 8760h --key order-1042`
+  coffer card sell --amount 50.00 --currency EUR --expires-in 8760h --order o-1042 --key o-1042-gift`
 }
 
 func (k *cardSell) Run(c *cli.Context) error {
@@ -51,7 +55,7 @@ func (k *cardSell) Run(c *cli.Context) error {
 	}
 	req := &cofferv1.SellGiftCardRequest{
 		Wallet: k.Wallet, IdempotencyKey: k.IdempotencyKey(), AmountMinor: amount, Currency: k.Currency,
-		ExpireTime: cli.OptionalTime(k.Expires), Code: k.Code, Customer: k.Customer, Free: k.Free,
+		ExpireTime: cli.OptionalTime(k.Expires), Code: k.Code, Customer: k.Customer, Free: k.Free, OrderId: k.Order,
 	}
 	req.PriceCurrency = k.PriceCurrency
 	if req.PriceMinor, err = k.minorPrice(k.Currency); err != nil {
@@ -122,8 +126,8 @@ func (cardExtend) Check(given map[string]bool) error { return walletExtend{}.Che
 
 func (cardExtend) Help() string {
 	return `The card's grants get the new end, except those that last longer. If all of them last longer,
-the card is shortened to that end. A top-up has its own expiry or none, and the card ends when
-its last credits expire. A voided grant counts as ended.
+the command is refused; "coffer wallet extend" shortens a single grant. A top-up has its own
+expiry or none, and the card ends when its last credits expire.
 
 Expired credits return, and reduce what this month's report shows as expired. That excludes a
 card that was imported after its end; grant its amount again.
@@ -152,7 +156,8 @@ type cardReplace struct {
 
 func (cardReplace) Help() string {
 	return `The old code stops working at once, and its holds end. The balance and the end stay, and refunds
-of earlier orders reach the new card.
+of earlier orders reach the new card. A card that was revoked, or whose customer was erased,
+pays again.
 
 Example:
   coffer card replace card-1 --reason lost --key ticket-77`

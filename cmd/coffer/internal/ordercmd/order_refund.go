@@ -36,6 +36,8 @@ type orderRefund struct {
 
 	// paymentAmountFlag names PaymentAmount in errors, if the user has typed another flag for it.
 	paymentAmountFlag string
+	// provisional is the flag of "coffer order return".
+	provisional bool
 	// mayUndo, if set, limits an undo to one kind of refund.
 	mayUndo func(*cofferv1.OrderRefund) bool
 }

@@ -68,7 +68,7 @@ func (o *orderRefund) refundOrder(ctx context.Context, c *cli.Context, s *cli.Se
 
 	return runOnOrder(ctx, c, s, o.DryRun, s.RefundOrder, &cofferv1.RefundOrderRequest{
 		OrderId: o.Order, RefundId: o.Refund, Lines: lines, AmountsMinor: amounts, Everything: o.All,
-		FeeMinor: fee, GoodwillMinor: goodwill, GoodwillLineId: o.GoodwillLine, Reason: o.Reason,
+		FeeMinor: fee, GoodwillMinor: goodwill, GoodwillLineId: o.GoodwillLine, Reason: o.Reason, Provisional: o.provisional,
 		GiftCardWallets: o.GiftCard, GiftCardNotIssued: o.GiftCardNotIssued, GiftCardOverride: o.GiftCardOverride,
 		Undo: o.Undo, PaymentId: o.Payment, PaymentAmountMinor: paymentAmount, CorrelationId: o.Correlation,
 	})

@@ -18,6 +18,7 @@ type orderReturn struct {
 	Goodwill       string   `help:"Amount to owe the customer although no goods come back." placeholder:"5.00" xor:"what"`
 	GoodwillLine   string   `help:"Line that the goodwill is for (default: all lines, in proportion)." placeholder:"LINE"`
 	GiftCardFlags  `embed:""`
+	Provisional    bool   `help:"Count the return once if the shop later reports the same units or goodwill under its own ID."`
 	Undo           bool   `help:"Take back a mistaken return."`
 	Reason         string `help:"Reason to show in the order's history." placeholder:"TEXT"`
 	cli.DryRunFlag `embed:""`
@@ -55,7 +56,7 @@ func (o *orderReturn) Run(c *cli.Context) error {
 	refund := orderRefund{
 		Order: o.Order, Refund: o.Refund, Undo: o.Undo, Reason: o.Reason, DryRunFlag: o.DryRunFlag,
 		Item: o.Item, All: o.All, Fee: o.Fee, Goodwill: o.Goodwill, GoodwillLine: o.GoodwillLine, mayUndo: isReturn,
-		GiftCardFlags: o.GiftCardFlags,
+		GiftCardFlags: o.GiftCardFlags, provisional: o.Provisional,
 	}
 	return refund.Run(c)
 }

@@ -102,32 +102,19 @@ func (s *State) extend(e Event) (extended bool) {
 	return extended
 }
 
-// extendCard is rule 8 for a wallet's lots, whose expired credits return. Those that last longer keep their end, unless
-// all do and none is void.
+// extendCard is rule 8 for a wallet's lots, whose expired credits return. Those that last longer keep their end, and if all
+// do, it is refused.
 func (s *State) extendCard(e Event) bool {
-	var all, shorter []*Lot
-	hasTopUp := false
-	hasVoid := slices.ContainsFunc(s.Lots, func(l Lot) bool { return l.Owner == e.Wallet && l.Voided && !l.Pardon })
+	var shorter []*Lot
 	for i := range s.Lots {
 		switch l := &s.Lots[i]; {
 		case l.Owner != e.Wallet:
 		case l.OfPlan && l.Ends > s.Today && l.Granted == e.Wallet:
 			return false
-		case l.Plain:
-			hasTopUp = hasTopUp || l.Unspent > 0
-		case l.Voided || l.OfPlan:
+		case l.Plain || l.Voided || l.OfPlan:
 		case l.Ends < e.Ends || l.Ends == e.Ends && l.Moment == 0:
-			all, shorter = append(all, l), append(shorter, l)
-		default:
-			all = append(all, l)
+			shorter = append(shorter, l)
 		}
-	}
-
-	if len(shorter) == 0 && hasTopUp && e.Ends != Never {
-		return false
-	}
-	if len(shorter) == 0 && !hasVoid {
-		shorter = all
 	}
 
 	for _, l := range shorter {
@@ -135,5 +122,5 @@ func (s *State) extendCard(e Event) bool {
 		l.Unspent += l.Expired
 		l.Expired = 0
 	}
-	return len(all) > 0 && len(s.Wallets[e.Wallet].pending()) == 0
+	return len(shorter) > 0 && len(s.Wallets[e.Wallet].pending()) == 0
 }

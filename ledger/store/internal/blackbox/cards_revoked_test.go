@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -62,4 +63,21 @@ func TestImportThatRevokesACardEndsItsHolds(t *testing.T) {
 		t.Errorf("the card has %d on hold and %d available, want nothing", got.Reserved, got.Available)
 	}
 	w.Audit()
+}
+
+func TestImportStopsAndRevivesACard(t *testing.T) {
+	w := newImportWorld(t)
+	card := importedCard("c", 500)
+	w.bring("created", false, card)
+
+	for _, state := range []coupon.State{coupon.Revoked, coupon.Active} {
+		code := *card.Code
+		code.Budget, code.Kind, code.State = budgetID("c"), coupon.GiftCard, state
+		w.bring("updated", true, store.ImportRecord{Code: &code})
+
+		if got := w.wallet("c").Revoked; got != (state == coupon.Revoked) {
+			t.Errorf("the code is %s, and the wallet's mark is %t", state, got)
+		}
+		w.Audit()
+	}
 }

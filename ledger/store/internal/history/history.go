@@ -33,8 +33,9 @@ type Rows struct {
 	tenant, id string
 	read       kv.Rows
 	stored     []kv.KeyValue
-	// refunds is the number of refunds that were read.
+	// refunds is the number of refunds that were read, and claims the result of claimsOf at that time.
 	refunds int
+	claims  []string
 }
 
 // Of returns the history of an order, and reads nothing yet.
@@ -60,7 +61,7 @@ func (s *Rows) Wait(row *order.Row) (*revision.History, error) {
 	if row != nil {
 		h.Accepted, h.Decided = row.Accepted, row.Revision
 	}
-	s.refunds = len(h.Refunds)
+	s.refunds, s.claims = len(h.Refunds), claimsOf(h)
 	return h, nil
 }
 

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
@@ -38,6 +39,22 @@ func (s *Rows) IndexRefunds(tx kv.Tx, h *revision.History) {
 	for i := s.refunds; i < len(h.Refunds); i++ {
 		tx.Set(s.keys.RefundedOrders(s.tenant, h.Refunds[i].ID).Str(s.id), nil)
 	}
+
+	for _, id := range claimsOf(h) {
+		if !slices.Contains(s.claims, id) {
+			tx.Set(s.keys.RefundedOrders(s.tenant, id).Str(s.id), nil)
+		}
+	}
+}
+
+// claimsOf returns the IDs that have claimed provisional returns.
+func claimsOf(h *revision.History) (ids []string) {
+	for i := range h.Refunds {
+		if id := h.Refunds[i].Claim; id != "" {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // List puts an order into [schema.OrdersPaid] at the earliest time by which it is known to have been paid. An inline row

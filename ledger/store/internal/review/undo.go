@@ -1,6 +1,7 @@
 package review
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -20,7 +21,7 @@ func UndoneMoney(a account.Account, refunds []revision.Refund, id string) (own, 
 	own = paidBackBy(a.Money, id) // a repair may have stood in for it
 
 	// An undo that comes first voids its payout, which may be for all that the customer pays. The return can follow.
-	isKnown := slices.ContainsFunc(refunds, func(r revision.Refund) bool { return r.ID == id || r.Repair != nil && r.Repair.For == id })
+	isKnown := slices.ContainsFunc(refunds, func(r revision.Refund) bool { return r.HasID(id) || r.Repair != nil && r.Repair.For == id })
 	if !isKnown && a.Returns.HasLines {
 		due, _ := a.Due(0)
 		own = max(a.Owed, a.Settled.Amount+due)
@@ -28,7 +29,7 @@ func UndoneMoney(a account.Account, refunds []revision.Refund, id string) (own, 
 
 	for i := range refunds {
 		r := &refunds[i]
-		if r.ID == id {
+		if r.HasID(id) {
 			own = moneyOf(a, r)
 		} else if r.Cancelled() {
 			others = addCapped(others, moneyOf(a, r))
@@ -39,7 +40,7 @@ func UndoneMoney(a account.Account, refunds []revision.Refund, id string) (own, 
 
 // moneyOf returns the money of a refund. A return that owes 16 and has paid out 10 of them counts with 16.
 func moneyOf(a account.Account, r *revision.Refund) int64 {
-	paidBack := paidBackBy(a.Money, r.ID)
+	paidBack := paidBackBy(a.Money, cmp.Or(r.Claim, r.ID))
 	if r.Return == nil {
 		return paidBack
 	}
@@ -87,7 +88,7 @@ func unreportedFailures(a account.Account, refunds []revision.Refund) (sum int64
 	}
 
 	isUndone := func(id string) bool {
-		return slices.ContainsFunc(refunds, func(r revision.Refund) bool { return r.ID == id && r.Cancelled() })
+		return slices.ContainsFunc(refunds, func(r revision.Refund) bool { return r.HasID(id) && r.Cancelled() })
 	}
 
 	for _, p := range a.Money {

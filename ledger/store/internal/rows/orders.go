@@ -104,7 +104,7 @@ func (s *Rows) prefetchCreditedOrders(cmds []*ledger.Command) {
 		}
 
 		if id := c.CreditedOrder(grant); id != "" {
-			s.prefetchWholeOrder(ledger.OrderKey{Tenant: c.Budget.Tenant, Order: id})
+			s.PrefetchOrder(ledger.OrderKey{Tenant: c.Budget.Tenant, Order: id})
 		}
 	}
 }
@@ -115,12 +115,13 @@ func (s *Rows) prefetchCartsOfBenefits(cmds []*ledger.Command) {
 	for _, c := range cmds {
 		row := s.rows[c.Key]
 		if row != nil && row.Value.InCart && order.IsOnlyForReservations(c) {
-			s.prefetchWholeOrder(ledger.OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order})
+			s.PrefetchOrder(ledger.OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order})
 		}
 	}
 }
 
-func (s *Rows) prefetchWholeOrder(k ledger.OrderKey) {
+// PrefetchOrder issues the reads of an order on which no command of the batch runs. It must precede the end of Load.
+func (s *Rows) PrefetchOrder(k ledger.OrderKey) {
 	if s.orders[k] != nil {
 		return
 	}

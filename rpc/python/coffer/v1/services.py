@@ -1275,8 +1275,8 @@ class CreditService(Service):
         price_currency: str | None = None,
         order_id: str | None = None,
     ) -> messages.SellGiftCardResponse:
-        """SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid. To spend the
-        card, send its code to HoldCart.
+        """SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid, and name that
+        order. To spend the card, send its code to HoldCart.
 
         The call creates a wallet, its grant and its code in one transaction. Repeating the call returns the code
         again, but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is
@@ -1331,8 +1331,8 @@ class CreditService(Service):
         expire_time: Timestamp | None = None,
         never_expires: bool | None = None,
     ) -> messages.ExtendGiftCardResponse:
-        """ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants
-        that last longer keep their end, unless all of them do and none is void.
+        """ExtendGiftCard gives a gift card a later end. If the card has ended, its expired credits return. Grants
+        that last longer keep their end, and if all of them do, the call is rejected with GRANT_ILLEGAL_STATE.
 
         wallet: The card's wallet.
 
@@ -1356,7 +1356,7 @@ class CreditService(Service):
         reason: str | None = None,
     ) -> messages.ReplaceGiftCardResponse:
         """ReplaceGiftCard revokes the codes of a gift card, ends their holds, and gives the card a new code. The
-        balance and the end stay.
+        balance and the end stay. A card that was revoked, or whose customer was erased, pays again.
 
         wallet: The card's wallet.
 

@@ -173,6 +173,7 @@ func (s *shop) sellGiftCard(ctx context.Context) error {
 	s.after(day+s.upTo(13*day), func(ctx context.Context) error { return s.sell(ctx, code) })
 	_, err := s.api.SellGiftCard(ctx, &cofferv1.SellGiftCardRequest{
 		IdempotencyKey: "order-" + cart.OrderId, Code: code, AmountMinor: amount, Currency: currency, ExpiresIn: durationpb.New(5 * 365 * day),
+		OrderId: cart.OrderId,
 	})
 	return err
 }

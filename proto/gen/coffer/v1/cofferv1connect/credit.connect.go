@@ -314,17 +314,17 @@ type CreditServiceClient interface {
 	// Voiding the grant alone returns nothing to the budget. After both a refund and a void, the wallet has lost the
 	// larger amount, and the void cannot be undone while the refund stands.
 	RedeemCode(context.Context, *v1.RedeemCodeRequest) (*v1.RedeemCodeResponse, error)
-	// SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid. To spend the card, send
-	// its code to HoldCart.
+	// SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid, and name that order. To
+	// spend the card, send its code to HoldCart.
 	//
 	// The call creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
 	// but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
 	SellGiftCard(context.Context, *v1.SellGiftCardRequest) (*v1.SellGiftCardResponse, error)
-	// ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last
-	// longer keep their end, unless all of them do and none is void.
+	// ExtendGiftCard gives a gift card a later end. If the card has ended, its expired credits return. Grants that last
+	// longer keep their end, and if all of them do, the call is rejected with GRANT_ILLEGAL_STATE.
 	ExtendGiftCard(context.Context, *v1.ExtendGiftCardRequest) (*v1.ExtendGiftCardResponse, error)
 	// ReplaceGiftCard revokes the codes of a gift card, ends their holds, and gives the card a new code. The balance and the
-	// end stay.
+	// end stay. A card that was revoked, or whose customer was erased, pays again.
 	ReplaceGiftCard(context.Context, *v1.ReplaceGiftCardRequest) (*v1.ReplaceGiftCardResponse, error)
 	// GetWallet returns the balance of a wallet or gift card, with its held credits, debt and grants.
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)
@@ -446,17 +446,17 @@ type CreditServiceHandler interface {
 	// Voiding the grant alone returns nothing to the budget. After both a refund and a void, the wallet has lost the
 	// larger amount, and the void cannot be undone while the refund stands.
 	RedeemCode(context.Context, *v1.RedeemCodeRequest) (*v1.RedeemCodeResponse, error)
-	// SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid. To spend the card, send
-	// its code to HoldCart.
+	// SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid, and name that order. To
+	// spend the card, send its code to HoldCart.
 	//
 	// The call creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
 	// but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
 	SellGiftCard(context.Context, *v1.SellGiftCardRequest) (*v1.SellGiftCardResponse, error)
-	// ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last
-	// longer keep their end, unless all of them do and none is void.
+	// ExtendGiftCard gives a gift card a later end. If the card has ended, its expired credits return. Grants that last
+	// longer keep their end, and if all of them do, the call is rejected with GRANT_ILLEGAL_STATE.
 	ExtendGiftCard(context.Context, *v1.ExtendGiftCardRequest) (*v1.ExtendGiftCardResponse, error)
 	// ReplaceGiftCard revokes the codes of a gift card, ends their holds, and gives the card a new code. The balance and the
-	// end stay.
+	// end stay. A card that was revoked, or whose customer was erased, pays again.
 	ReplaceGiftCard(context.Context, *v1.ReplaceGiftCardRequest) (*v1.ReplaceGiftCardResponse, error)
 	// GetWallet returns the balance of a wallet or gift card, with its held credits, debt and grants.
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)

@@ -3632,8 +3632,8 @@ export const CreditService: GenService<{
     output: typeof RedeemCodeResponseSchema;
   },
   /**
-   * SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid. To spend the card, send
-   * its code to HoldCart.
+   * SellGiftCard creates a gift card, and returns its code. Call it once the buyer has paid, and name that order. To
+   * spend the card, send its code to HoldCart.
    *
    * The call creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
    * but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
@@ -3646,8 +3646,8 @@ export const CreditService: GenService<{
     output: typeof SellGiftCardResponseSchema;
   },
   /**
-   * ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last
-   * longer keep their end, unless all of them do and none is void.
+   * ExtendGiftCard gives a gift card a later end. If the card has ended, its expired credits return. Grants that last
+   * longer keep their end, and if all of them do, the call is rejected with GRANT_ILLEGAL_STATE.
    *
    * @generated from rpc coffer.v1.CreditService.ExtendGiftCard
    */
@@ -3658,7 +3658,7 @@ export const CreditService: GenService<{
   },
   /**
    * ReplaceGiftCard revokes the codes of a gift card, ends their holds, and gives the card a new code. The balance and the
-   * end stay.
+   * end stay. A card that was revoked, or whose customer was erased, pays again.
    *
    * @generated from rpc coffer.v1.CreditService.ReplaceGiftCard
    */
