@@ -6,6 +6,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -40,14 +41,51 @@ func unpaySoldCards(s *solo) {
 	s.expectCardWarnings(nil)
 
 	// Only the card that the customer has kept is at stake.
+	kept := s.sellBoughtCard(card)
 	dispute := &cofferv1.ReversePaymentRequest{OrderId: s.id, ReversalId: "dispute", PaymentId: payment.GetPaymentId(), Wallets: returnWallets}
 	approved(s.agent, (*api).ReversePayment, dispute)
 	s.expectCardWarnings(map[string]int64{"dispute": card})
+	mustFail(s.agent, (*api).Reserve, s.another("early").reserveRequest(kept.GetWallet().GetWallet(), 50), ledger.BudgetFrozenCode)
 
 	approved(s.agent, (*api).ReversePayment, &cofferv1.ReversePaymentRequest{OrderId: s.id, ReversalId: "dispute", Undo: true})
 	s.expectCardWarnings(nil)
+	s.revokeHeldCard(kept)
+	s.reportEnteredGoodwill()
 	s.expectFunds(sale, 1000-discount, 0)
 	s.received[sale] = discount
+}
+
+// sellBoughtCard sells a card that names the solo's order.
+func (s *solo) sellBoughtCard(amount int64) *cofferv1.SellGiftCardResponse {
+	wallet := s.topic + "-card"
+	sold := approved(s.agent, (*api).SellGiftCard, &cofferv1.SellGiftCardRequest{
+		Wallet: wallet, IdempotencyKey: s.key("sale"), AmountMinor: amount, Currency: currency, OrderId: s.id,
+	})
+	s.budgets[wallet] = &budget{}
+	return sold
+}
+
+// revokeHeldCard revokes a card of which a call without a code holds a part.
+func (s *solo) revokeHeldCard(card *cofferv1.SellGiftCardResponse) {
+	wallet, balance := card.GetWallet().GetWallet(), card.GetWallet().GetBalanceMinor()
+	must(s.agent, (*api).Reserve, s.another("thief").reserveRequest(wallet, 50))
+	s.expectFunds(wallet, balance-50, 50)
+
+	must(s.operator, (*api).RevokeCode, &cofferv1.RevokeCodeRequest{CodeId: card.GetCodeId()})
+	mustFail(s.agent, (*api).Reserve, s.another("late").reserveRequest(wallet, 50), ledger.CodeRefused)
+	s.expectFunds(wallet, balance, 0)
+}
+
+// reportEnteredGoodwill has the shop report the goodwill that support has entered, and then undo it.
+func (s *solo) reportEnteredGoodwill() {
+	approved(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "entered", GoodwillMinor: 30, Provisional: true})
+	order := approved(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "reported", GoodwillMinor: 30})
+	if owed := order.GetOwedMinor(); owed != 30 {
+		s.abort("goodwill of 30 was entered and reported, and the order owes %d", owed)
+	}
+
+	approved(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "reported", Undo: true})
+	s.expectCardWarnings(nil)
 }
 
 // cardWarning returns the ID of the case that a refund or a reversal opens.

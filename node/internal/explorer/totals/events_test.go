@@ -143,6 +143,8 @@ type event struct {
 	keep      bool // the reversal leaves the gift card spent
 	all       bool // the return is of everything
 	advised   bool // the search adds the event to check a position
+	entered   bool // a person enters the return, which is provisional
+	claims    bool // the return or undo has the shop's ID for the entered return with that number
 	ofOffer   bool // the payment is for the last revision, not for the paid one
 }
 

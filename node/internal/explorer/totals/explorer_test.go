@@ -15,7 +15,9 @@
 // The same histories get split captures and overlapping statements (statements_test.go).
 // A third gives the cart several lines, and has its own books, checks and model (priced_*_test.go).
 // It also has money that is collected by a date (collection_*_test.go).
+// Some of its returns are entered by a person before the shop reports them (priced_entered_test.go).
 // In a fourth, HoldCart makes the revisions (cart_*_test.go).
+// A fifth follows a gift card that an order has bought (bought_card_test.go).
 package totals
 
 import (

@@ -116,6 +116,7 @@ func (s *search) returnEverything(at *position) (f *fault) {
 func (s *search) returnAndPayOut(at *position, goods event) (_ *position, f *fault) {
 	send := func(e event) {
 		e.refund, e.advised = at.till.sent+1, true
+		e.entered = e.kind == returns && at.till.hasEntries() // or it might claim one
 		at, f = s.stepPriced(at, e)
 	}
 

@@ -320,6 +320,6 @@ func (m *pricedModel) view(t *till) view {
 	if v.difference != 0 {
 		v.differences = fmt.Sprint(v.verdict, " ", v.difference)
 	}
-	v.otherCases = when(m.credit.overdue, collectionOverdue) + when(m.overdue, "REFUND_OWED")
+	v.otherCases = when(m.credit.overdue, collectionOverdue) + when(m.overdue, "REFUND_OWED") + t.claimCases()
 	return v
 }

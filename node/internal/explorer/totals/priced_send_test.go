@@ -79,7 +79,7 @@ func pricedLines(e event) (lines []*cofferv1.PricedLine, flags string) {
 
 func (p *product) sendReturn(e event) {
 	request := &cofferv1.RefundOrderRequest{
-		OrderId: orderID, RefundId: refundID(e.refund), Everything: e.all, FeeMinor: int64(e.fee), GoodwillMinor: int64(e.goodwill),
+		OrderId: orderID, RefundId: e.returnID(), Provisional: e.entered, Everything: e.all, FeeMinor: int64(e.fee), GoodwillMinor: int64(e.goodwill),
 		PaymentId: paymentID(e.payment), PaymentAmountMinor: e.stated(),
 	}
 	if e.forSocks {
@@ -94,7 +94,12 @@ func (p *product) sendReturn(e event) {
 		}
 	}
 
-	call(p, p.orders.RefundOrder, request, "order refund o --refund", request.GetRefundId(), items, when(e.all, "--all"),
+	command := "order refund o"
+	if e.entered {
+		command = "order return o --provisional"
+	}
+
+	call(p, p.orders.RefundOrder, request, command, "--refund", request.GetRefundId(), items, when(e.all, "--all"),
 		when(e.fee > 0, "--fee", e.fee), when(e.goodwill > 0, "--goodwill", e.goodwill), when(e.forSocks, "--goodwill-line", lineIDs[socks]),
 		when(e.amount > 0, "--payment", request.GetPaymentId(), "--payment-amount", e.amount))
 }

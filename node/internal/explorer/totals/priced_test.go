@@ -45,6 +45,10 @@ func (s *search) tryPriced(from *position, e event) (*position, *fault) {
 		return from, s.repeatAll(from)
 	}
 
+	if id := from.till.claimedBy(e, from.seen); id != 0 {
+		return s.stepClaim(from, e, id)
+	}
+
 	complete, possible := from.till.complete(e, from.seen)
 	if !possible || s.world.dated && isLeftOut(from, complete) {
 		return from, nil

@@ -35,6 +35,9 @@ type till struct {
 	// repriced is set once goodwill is undone that a later return or edit was priced with.
 	repriced bool
 
+	// entered has the returns and goodwill that a person has entered.
+	entered [maxMessage + 1]entry
+
 	// captured is what statements have of each payment, and weeks the time that has passed.
 	captured [maxPayment + 1]int
 	weeks    int
@@ -89,12 +92,13 @@ func (t *till) record(e event, got answer, v view) {
 			t.offer = 0
 		}
 		t.sent = e.refund
+		t.enter(e)
 		t.messages[e.refund] = message{e.kind, e.via, e.payment, e.amount, got.price, e.fee, e.goodwill > 0, t.last}
 	case undoes:
 		undone := t.messages[e.refund]
 		isPricedIn := undone.last < t.last || slices.ContainsFunc(t.messages[e.refund:], message.hasGoods)
 		t.repriced = t.repriced || undone.goodwill && isPricedIn
-		t.messages[e.refund] = message{}
+		t.messages[e.refund], t.entered[e.refund] = message{}, entry{}
 	case accepts, writesOff:
 		t.accepted = true
 	}
@@ -179,7 +183,7 @@ func (t *till) complete(e event, v view) (_ event, possible bool) {
 		if m.kind == returns && m.amount == 0 { // a fact reports only that money has failed
 			e.via = byCall
 		}
-		return e, m.kind != 0
+		return e, m.kind != 0 && (!e.claims || t.entered[e.refund].claimed)
 	case accepts:
 		return e, v.differences != "" && v.spent.sum()+t.money() >= 0 // no total can be negative
 	case defers:

@@ -182,7 +182,7 @@ func (p *product) reverse(e event) {
 }
 
 func (p *product) undo(e event) {
-	id := refundID(e.refund)
+	id := e.returnID()
 	switch {
 	case e.via == byFact:
 		p.submit(e, &cofferv1.NewFact{Kind: cofferv1.FactKind_FACT_KIND_REFUND_CANCELLED, ReferenceId: id})
