@@ -15,7 +15,7 @@ func (h *History) ReopenReversal() bool {
 	f := h.Funding()
 	for _, p := range h.Payments.Successes() {
 		if r := f.overtakenReversal(p); r != nil {
-			r.Reversal = nil
+			r.Reversal, r.Scope, r.Kept = nil, WholeOrder, nil // as in a reversal that has just arrived
 			r.Advance(Uncovered)
 			return true
 		}
