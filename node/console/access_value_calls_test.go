@@ -121,7 +121,7 @@ ReservationService/HoldOrder {"order_id":"cart","revision":1,$ttl,"currency":"BR
 ImportService/ImportRecords {"records":[{"balance":{"wallet":"emptied","code":{"code":"CARD-emptied"},$opening}}]}
 ImportService/ImportRecords {"update":true,"records":[{"balance":{"wallet":"emptied","currency":"BRL","balance_minor":0}}]}
 ImportService/ImportRecords {"records":[{"balance":{"wallet":"shortened","code":{"code":"CARD-shortened"},$opening}}]}
-CreditService/ExtendGiftCard {"wallet":"shortened",$key,"expire_time":"$tonight"}
+CreditService/UpdateGrant {"wallet":"shortened","grant":"$imported",$key,"expire_time":"$tonight"}
 ImportService/ImportRecords {"records":[{"balance":{"wallet":"defunded","code":{"code":"CARD-defunded"},$opening}}]}
 BudgetService/DefundBudget {"budget":"defunded",$key,$fortune}
 ImportService/ImportRecords {"records":[{"balance":{"wallet":"dated","code":{"code":"CARD-dated"},$opening,"expire_time":"$tonight"}}]}

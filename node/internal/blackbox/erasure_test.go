@@ -256,8 +256,12 @@ func TestErasureWaits(t *testing.T) {
 	w.must(nil, err)
 	w.must(w.client.Complete(ctx, &cofferv1.CompleteRequest{Queue: "mail", JobId: "hello", LeaseToken: leased[0].GetLeaseToken()}))
 	expectWaiting()
-	if !w.checkCode(anasCard, "heir").GetValid() || w.eraseAna(false).GetEndTime() == nil {
-		t.Error("the gift card is lost, or the erasure starts again")
+	if w.checkCode(anasCard, "heir").GetValid() || w.eraseAna(false).GetEndTime() == nil {
+		t.Error("the gift card pays for others, or the erasure starts again")
+	}
+	replaced, err := w.client.ReplaceGiftCard(ctx, &cofferv1.ReplaceGiftCardRequest{Wallet: "card", IdempotencyKey: "heir"})
+	if err != nil || !w.checkCode(replaced.GetCode(), "heir").GetValid() {
+		t.Errorf("the gift card is lost: %v", err)
 	}
 
 	for request, want := range map[*cofferv1.EraseCustomerRequest]ledger.Code{

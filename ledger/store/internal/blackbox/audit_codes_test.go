@@ -24,6 +24,11 @@ func TestAuditFindsPlantedCodes(t *testing.T) {
 			w.Set(schema.CodesByBudget.Key(w.Keys, c), nil)
 			w.Set(schema.Codes.Key(w.Keys, c), schema.EncodeCode(c))
 		},
+		"all its codes are revoked": func(w importWorld, c *coupon.Code) {
+			wallet := w.wallet(c.Budget.Key)
+			wallet.Revoked = true
+			w.Set(w.Keys.Budget(c.Budget), schema.EncodeBudget(&wallet))
+		},
 		"has the successor": func(w importWorld, c *coupon.Code) {
 			c.Successor = strings.Repeat("0", len(c.ID))
 			w.Set(schema.Codes.Key(w.Keys, c), schema.EncodeCode(c))

@@ -70,14 +70,16 @@ func TestImportStopsAndRevivesACard(t *testing.T) {
 	card := importedCard("c", 500)
 	w.bring("created", false, card)
 
-	for _, state := range []coupon.State{coupon.Revoked, coupon.Active} {
-		code := *card.Code
-		code.Budget, code.Kind, code.State = budgetID("c"), coupon.GiftCard, state
-		w.bring("updated", true, store.ImportRecord{Code: &code})
+	revoked := *card.Code
+	revoked.Budget, revoked.Kind, revoked.State = budgetID("c"), coupon.GiftCard, coupon.Revoked
+	w.bring("updated", true, store.ImportRecord{Code: &revoked})
+	w.Refused(ledger.CodeRefused, walletJob(ledger.OpCharge, "c", "early", 100))
+	w.Audit()
 
-		if got := w.wallet("c").Revoked; got != (state == coupon.Revoked) {
-			t.Errorf("the code is %s, and the wallet's mark is %t", state, got)
-		}
-		w.Audit()
-	}
+	successor := revoked
+	successor.Text, successor.State = "CARD-NEW", coupon.Active
+	w.bring("created", false, store.ImportRecord{Code: &successor})
+	w.Must(walletJob(ledger.OpCharge, "c", "late", 100))
+	w.wantBalance("c", 400)
+	w.Audit()
 }
