@@ -85,6 +85,8 @@ type Benefit struct {
 	heldElsewhere int64
 	// terms is set for a promotion, which is a coupon or an automatic campaign.
 	terms *cofferv1.Discount
+	// knownTiers is the cache of [Benefit.tiersOfTerms].
+	knownTiers lazy[[]*cofferv1.DiscountTier]
 	// assumed has the [ledger.CodeTerms] that terms came from, if no check has confirmed them.
 	assumed string
 }
@@ -238,7 +240,7 @@ func (c *Cart) Identify(b *Benefit, checked Checked) {
 
 	// A campaign applies once, so its coupons can share a key.
 	b.kind, b.key = cofferv1.BenefitKind_BENEFIT_KIND_COUPON, keyOf("coupon", name)
-	b.terms = checked.Parsed().parsed.terms
+	b.terms, b.knownTiers = checked.Parsed().parsed.terms, lazy[[]*cofferv1.DiscountTier]{}
 	if b.terms == nil {
 		b.refusal = cofferv1.RefusalReason_REFUSAL_REASON_UNKNOWN_TERMS
 	}
@@ -293,6 +295,11 @@ func (c *Cart) AddAutomatic(o Offer) {
 
 // IsRefused reports whether the check or the hold of b has been rejected, or its code is of no use in any cart of the currency.
 func (b *Benefit) IsRefused() bool { return b.refusal != 0 || b.cause != nil }
+
+// tiersOfTerms returns the same tiers in each draft and trial.
+func (b *Benefit) tiersOfTerms() []*cofferv1.DiscountTier {
+	return b.knownTiers.get(func() []*cofferv1.DiscountTier { return discount.Tiers(b.terms) })
+}
 
 func (b *Benefit) isAllHeldElsewhere() bool { return b.amount == 0 && b.heldElsewhere > 0 }
 

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
 // This file has the work that all prices of a cart share, for as long as its discounts stay the same.
@@ -129,7 +128,7 @@ func (d *draft) addPromotions() {
 	d.promotions = make([]*promotion, 0, count)
 	for _, b := range d.benefits {
 		if isPromotion(b) {
-			all = append(all, promotion{Benefit: b, selection: d.selectionOf(b.terms), tiers: d.tiersOf(b)})
+			all = append(all, promotion{Benefit: b, selection: d.selectionOf(b.terms), tiers: b.tiersOfTerms()})
 			d.promotions = append(d.promotions, &all[len(all)-1])
 		}
 	}
@@ -138,16 +137,6 @@ func (d *draft) addPromotions() {
 	for _, p := range d.promotions {
 		p.sitsOut = d.leavesOut(p)
 	}
-}
-
-// tiersOf returns the tiers of a promotion, which the earlier draft may have listed already.
-func (d *draft) tiersOf(b *Benefit) []*cofferv1.DiscountTier {
-	if d.earlier != nil {
-		if p := d.earlier.promotionOf(b); p != nil {
-			return p.tiers
-		}
-	}
-	return discount.Tiers(b.terms)
 }
 
 // promotionOf returns nil for a benefit that is refused, or no promotion.

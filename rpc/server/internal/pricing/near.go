@@ -66,7 +66,7 @@ func (p *Priced) findGoals() (goals []goal) {
 func (p *Priced) extentBeside(promo *promotion, lines lineSet) extent {
 	d := p.draft
 	if !promo.terms.GetAfterDiscounts() {
-		return d.extentOf(promo, lines, d.own.open)
+		return d.extentBefore(promo, lines)
 	}
 
 	left, goods := stack{open: slices.Clone(d.own.open)}, newPart(promo, false, promo.lowered)

@@ -176,12 +176,10 @@ func (p plan) size() (n int) {
 	return n
 }
 
-// claimOf returns nil if the plan leaves a promotion out.
+// claimOf returns nil if the plan leaves a promotion out. p is the last plan of its draft.
 func (p plan) claimOf(by *promotion) *claim {
-	for i := range p {
-		if p[i].by == by {
-			return &p[i]
-		}
+	if by.place < len(p) && p[by.place].by == by {
+		return &p[by.place]
 	}
 	return nil
 }
@@ -202,7 +200,7 @@ func (d *draft) makePlan(promotions []*promotion, o order) plan {
 
 	claims := d.lastPlan[:len(promotions)]
 	for i, p := range promotions {
-		claims[i] = claim{by: p}
+		claims[i], p.place = claim{by: p}, i
 	}
 
 	var taken taken

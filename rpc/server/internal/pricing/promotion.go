@@ -80,6 +80,8 @@ type promotion struct {
 	giftUnits, given int64
 	// parts has what the promotion would take and give if it were alone.
 	parts []*part
+	// place is the position of its claim in the last plan that had it.
+	place int
 	// isAdmitted is as in [Cart.Admits], and sitsOut as in [draft.leavesOut].
 	isAdmitted, sitsOut bool
 }
@@ -156,14 +158,18 @@ func (p *promotion) tierAt(goods extent) (reached *cofferv1.DiscountTier) {
 //
 // A sale of 10 % leaves 49.50 of a coat of 55.00. The coat reaches a minimum of 50.00, unless that is after discounts.
 func (d *draft) tierOn(p *promotion, counted lineSet, open []int64) *cofferv1.DiscountTier {
-	switch {
-	case p.terms.GetAfterDiscounts():
+	if p.terms.GetAfterDiscounts() {
 		return p.tierAt(d.extentOf(p, counted, open))
-	case counted == p.goods:
-		return p.tierAt(p.whole)
-	default:
-		return p.tierAt(d.extentOf(p, counted, d.own.open))
 	}
+	return p.tierAt(d.extentBefore(p, counted))
+}
+
+// extentBefore returns what some goods of a promotion come to before any plan.
+func (d *draft) extentBefore(p *promotion, lines lineSet) extent {
+	if lines == p.goods {
+		return p.whole
+	}
+	return d.extentOf(p, lines, d.own.open)
 }
 
 // reduction is an amount that is yet to be divided over its lines.
