@@ -87,7 +87,8 @@ func (d *draft) give(p *promotion, k pick, earlier []*promotion) {
 	off := shares{k.lines, ledger.Apportion(amount, k.amounts)}
 
 	isUnearned := func(other *promotion) bool {
-		return other.giftUnits > 0 && other.giftsEarned(d.extentAfter(other, k, off)) < other.giftUnits
+		hasCounted := other.giftUnits > 0 && other.goods.overlaps(k.lines)
+		return hasCounted && other.giftsEarned(d.extentAfter(other, k, off)) < other.giftUnits
 	}
 	if !p.affords(amount) || slices.ContainsFunc(earlier, isUnearned) {
 		return

@@ -205,8 +205,12 @@ func (d *draft) makePlan(promotions []*promotion, o order) plan {
 
 	var taken taken
 	for t := range o.all {
-		if c := claims.claimOf(t.of); c != nil {
-			lines, amount := d.takenBy(t, taken.from(t.manner))
+		c := claims.claimOf(t.of)
+		if c == nil {
+			continue
+		}
+
+		if lines, amount := d.takenBy(t, taken.from(t.manner)); amount > 0 {
 			c.take(t, lines, amount)
 			taken.add(t.manner, lines)
 		}

@@ -92,7 +92,7 @@ func (c *Cart) Price() *Priced {
 
 // ownDiscounts applies the shop's own discounts, each whole or not at all.
 func (c *Cart) ownDiscounts() stack {
-	s := stack{open: make([]int64, len(c.lines))}
+	s := stack{open: make([]int64, len(c.lines), len(c.lines)+len(c.benefits))} // each promotion may cut a line
 	for i, l := range c.lines {
 		if takesDiscounts(l) {
 			s.open[i] = l.GetPriceMinor()
