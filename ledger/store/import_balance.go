@@ -201,6 +201,7 @@ func (m *importer) importBalance(w *balanceImport, out *Imported) error {
 	if err != nil {
 		return err
 	}
+	m.issuesCard = w.code != nil
 	last, err := m.runCommands(w, out)
 	if err != nil {
 		return err

@@ -26,6 +26,8 @@ type codeSums struct {
 	counted [matchShards]int
 	// anyLookups is set if a row needsLookup.
 	anyLookups bool
+	// ofMarked holds the keys of codes whose wallets say that they have no valid one, until there is a page of them.
+	ofMarked [][]byte
 }
 
 // parseCodeRow decodes a code, or the key of an entry or counter with its index. c is nil if the row is unreadable.
@@ -91,7 +93,7 @@ func (s *codeSums) read(ctx context.Context) error {
 	budgets := s.s.newCursor(ctx, s.s.keys.Table(schema.TableBudget).All())
 	defer budgets.close()
 
-	return s.each(ctx, func(row kv.KeyValue, c *coupon.Code, x *schema.Index[coupon.Code]) error {
+	err := s.each(ctx, func(row kv.KeyValue, c *coupon.Code, x *schema.Index[coupon.Code]) error {
 		s.anyLookups = s.anyLookups || needsLookup(c, x)
 		switch {
 		case c == nil:
@@ -99,13 +101,17 @@ func (s *codeSums) read(ctx context.Context) error {
 		case x == nil:
 			s.addCode(c)
 		case !isCodeCounter(x):
-			return s.subtractEntry(row.Key, c, x, budgets)
+			return s.subtractEntry(ctx, row.Key, c, x, budgets)
 		case isRecounted(c, x):
 			s.count(1, checkCounters)
 			s.addToCounter(c, row.Key, -schema.DecodeCount(row.Value))
 		}
 		return nil
 	})
+	if err != nil {
+		return err
+	}
+	return s.examineMarked(ctx)
 }
 
 // isRecounted reports whether the audit checks counter x of a code; see compareCodeCounters.
@@ -141,7 +147,7 @@ func (s *codeSums) addToCounter(c *coupon.Code, key []byte, n int64) {
 }
 
 // subtractEntry cancels what a code added for an index entry. If the code's budget is missing, it lets the shard differ.
-func (s *codeSums) subtractEntry(key []byte, c *coupon.Code, x *schema.Index[coupon.Code], budgets *cursor) error {
+func (s *codeSums) subtractEntry(ctx context.Context, key []byte, c *coupon.Code, x *schema.Index[coupon.Code], budgets *cursor) error {
 	s.count(1, checkCodes)
 	sum := &s.entries[s.codeShard(c)]
 	sum.addTimes(s.fp.start('x').bytes(key).sum(), -1)
@@ -152,8 +158,37 @@ func (s *codeSums) subtractEntry(key []byte, c *coupon.Code, x *schema.Index[cou
 	exists, err := budgets.seek(s.s.keys.Budget(c.Budget))
 	if !exists {
 		sum.add(s.fp.start('b').sum())
+		return err
 	}
-	return err
+
+	if deniesValidCodes(c.Budget, budgets.rows[0].Value) {
+		s.ofMarked = append(s.ofMarked, schema.Codes.Key(s.s.keys, c))
+	}
+	if len(s.ofMarked) < maxPageRows {
+		return nil
+	}
+	return s.examineMarked(ctx)
+}
+
+// deniesValidCodes reports whether a budget's row is that of a wallet without a code, or with only revoked ones.
+func deniesValidCodes(id ledger.BudgetID, row []byte) bool {
+	if schema.IsBudgetOfOtherKind(row, ledger.KindWallet) {
+		return false
+	}
+
+	wallet, err := schema.DecodeBudget(id, row)
+	return err == nil && (wallet.Codeless || wallet.Revoked)
+}
+
+// examineMarked looks up the codes in ofMarked, whose states their index entries lack.
+func (s *codeSums) examineMarked(ctx context.Context) error {
+	keys := s.ofMarked
+	if len(keys) == 0 {
+		return nil
+	}
+
+	s.ofMarked = nil
+	return s.table.recheck(ctx, s.audit, keys)
 }
 
 func isNonzero(f fingerprint) bool { return f != fingerprint{} }
