@@ -152,7 +152,7 @@ func launchCampaign(u *user) {
 	u.fill("ID", "SPRING", "Budget", "10000", "Currency", "BRL", "Total uses", "500", "Uses per customer", "1", "Shared code", "SAVE20",
 		"Ends", "2099-06-01T00:00", "Time zone", "America/Sao_Paulo")
 	u.click("Preview")
-	u.sees("20% off, with the code SAVE20.", "it applies on top of them")
+	u.sees("20% off (combines with other discounts), with the code SAVE20.", "it applies on top of them")
 	u.sees("10,000.00 BRL", "500 uses in total, 1 use for each customer", "SAVE20, shared by all customers", "1 Jun 2099, 00:00:00 -03")
 	if _, err := u.shop.GetBudget(u.ctx, "SPRING"); client.ReasonOf(err) != ledger.BudgetNotFound {
 		u.Errorf("after the preview, reading the budget gives %v", err)

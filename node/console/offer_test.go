@@ -71,7 +71,7 @@ func TestLaunchEachKind(t *testing.T) {
 		{
 			"shipping", "automatic",
 			[]string{"minimum", "100", "combines", "yes"},
-			"Free shipping, from 100.00 BRL, automatically and without a code.", "it applies on top of them",
+			"Free shipping, from 100.00 BRL (combines with other discounts), automatically and without a code.", "it applies on top of them",
 			[]string{"percent", "off", "shipping"},
 			10000,
 		},
