@@ -88,7 +88,7 @@ func TestAllocations(t *testing.T) {
 	}{
 		{"an ordinary cart", ordinaryView(), 3, 0, 73},
 		{"the largest cart", largestView(), 0, 0, 19},
-		{"the largest cart in a season", largestView().inSeason(), 16, 5, 2100},
+		{"the largest cart in a season", largestView().inSeason(), 16, 5, 1850},
 	} {
 		var res *cofferv1.HoldCartResponse
 		if got := testing.AllocsPerRun(10, func() { res = c.view(t) }); got > c.most {

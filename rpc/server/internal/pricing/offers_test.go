@@ -151,6 +151,13 @@ func TestOffers(t *testing.T) {
 		},
 
 		{
+			"a third sale gets only what both others leave",
+			sale{lines: lines{named("boots", 100), named("mug", 100), goods("coat", 100)}, promotions: []promo{
+				auto("BOOTS", &terms{Percent: 50, Only: boots}), auto("MUG", &terms{Percent: 40, Only: mugs}), tenth,
+			}},
+			"discount:BOOTS 50, discount:MUG 40, discount:SALE 10", "",
+		},
+		{
 			"an exclusive sale yields to a better code",
 			sale{lines: lines{named("boots", 100), named("scarf", 100)}, promotions: []promo{
 				auto("BOOTS", &terms{Percent: 10, Only: boots, Exclusive: true}), auto("SCARF", &terms{Percent: 20, Except: boots}), {"A", &terms{Percent: 30, Combines: true}},
