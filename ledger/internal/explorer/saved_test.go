@@ -83,11 +83,11 @@ func eachSavedWalk(t *testing.T, prefix string, run func(*walk, *savedWalk)) {
 
 func (s *savedWalk) resume(t *testing.T, path string) *walk {
 	state := model.New(s.Policies[0], s.Policies[1])
-	state.WithoutGrace = true
+	state.WithoutGrace, state.ShortensCards = true, true
 	for _, e := range s.Before {
 		state, _ = state.Apply(e)
 	}
-	state.WithoutGrace = false
+	state.WithoutGrace, state.ShortensCards = false, false
 
 	st := storetest.LoadSaved(t, storetest.ReadSaved(t, path))
 	p := &product{Store: st, t: t, usesBoth: s.UsesBoth, keys: s.Keys, charges: slices.Clone(s.Charges)}
@@ -182,7 +182,7 @@ func (w *walk) repeat(saved *savedWalk, raisedAt int) {
 		}
 	}
 
-	w.state.WithoutGrace = true // the saved events name its lots
+	w.state.WithoutGrace, w.state.ShortensCards = true, true // the saved events name its lots
 	departed := false
 
 	for i, e := range saved.After {
@@ -192,7 +192,8 @@ func (w *walk) repeat(saved *savedWalk, raisedAt int) {
 			audit("after the raise")
 		}
 
-		// The saved results know no grace for the refund of an order. From the first that gets one, random events go on.
+		// The saved results know no grace for the refund of an order, and no refusal to shorten a card. From the first of
+		// those, random events go on.
 		if departed {
 			w.wander()
 			continue
@@ -201,7 +202,8 @@ func (w *walk) repeat(saved *savedWalk, raisedAt int) {
 		refundsOrder := e.Kind == model.Refund && w.state.Charges[e.Charge].Order
 		got, want := w.suggest(e)+w.describeHoldings(), saved.Results[i]
 		departed = got != want
-		if departed && !refundsOrder {
+		refusesToShorten := e.Kind == extendCard.Kind && strings.HasPrefix(got, string(ledger.GrantIllegalState))
+		if departed && !refundsOrder && !refusesToShorten {
 			w.t.Fatalf("event %d, %+v, gives %q, want %q", i, e, got, want)
 		}
 	}

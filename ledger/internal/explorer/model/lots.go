@@ -105,16 +105,29 @@ func (s *State) extend(e Event) (extended bool) {
 // extendCard is rule 8 for a wallet's lots, whose expired credits return. Those that last longer keep their end, and if all
 // do, it is refused.
 func (s *State) extendCard(e Event) bool {
-	var shorter []*Lot
+	var shorter, longer []*Lot
+	hasTopUp := false
 	for i := range s.Lots {
 		switch l := &s.Lots[i]; {
 		case l.Owner != e.Wallet:
 		case l.OfPlan && l.Ends > s.Today && l.Granted == e.Wallet:
 			return false
-		case l.Plain || l.Voided || l.OfPlan:
+		case l.Plain:
+			hasTopUp = hasTopUp || l.Unspent > 0
+		case l.Voided || l.OfPlan:
 		case l.Ends < e.Ends || l.Ends == e.Ends && l.Moment == 0:
 			shorter = append(shorter, l)
+		default:
+			longer = append(longer, l)
 		}
+	}
+
+	if s.ShortensCards && len(shorter) == 0 && len(longer) > 0 && !hasTopUp {
+		hasVoid := slices.ContainsFunc(s.Lots, func(l Lot) bool { return l.Owner == e.Wallet && l.Voided && !l.Pardon })
+		if hasVoid {
+			return len(s.Wallets[e.Wallet].pending()) == 0
+		}
+		shorter = longer
 	}
 
 	for _, l := range shorter {

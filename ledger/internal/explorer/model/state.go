@@ -25,6 +25,8 @@ type State struct {
 	SoldAhead int
 	// WithoutGrace is set while the events of a saved store are replayed, for which the refund of an order was like any other.
 	WithoutGrace bool
+	// ShortensCards is the rule of saved histories, in which an extension shortened a card if all its lots lasted longer.
+	ShortensCards bool
 
 	// age is the Age of the lots that the current event adds.
 	age int
