@@ -45,7 +45,7 @@ func unpaySoldCards(s *solo) {
 	dispute := &cofferv1.ReversePaymentRequest{OrderId: s.id, ReversalId: "dispute", PaymentId: payment.GetPaymentId(), Wallets: returnWallets}
 	approved(s.agent, (*api).ReversePayment, dispute)
 	s.expectCardWarnings(map[string]int64{"dispute": card})
-	mustFail(s.agent, (*api).Reserve, s.another("early").reserveRequest(kept.GetWallet().GetWallet(), 50), ledger.BudgetFrozenCode)
+	mustFail(s.agent, (*api).Reserve, s.another("early").reserveFromWallet(kept.GetWallet().GetWallet(), 50), ledger.BudgetFrozenCode)
 
 	approved(s.agent, (*api).ReversePayment, &cofferv1.ReversePaymentRequest{OrderId: s.id, ReversalId: "dispute", Undo: true})
 	s.expectCardWarnings(nil)
@@ -65,14 +65,20 @@ func (s *solo) sellBoughtCard(amount int64) *cofferv1.SellGiftCardResponse {
 	return sold
 }
 
+func (s *solo) reserveFromWallet(wallet string, amount int64) *cofferv1.ReserveRequest {
+	request := s.reserveRequest("", amount)
+	request.Wallet = wallet
+	return request
+}
+
 // revokeHeldCard revokes a card of which a call without a code holds a part.
 func (s *solo) revokeHeldCard(card *cofferv1.SellGiftCardResponse) {
 	wallet, balance := card.GetWallet().GetWallet(), card.GetWallet().GetBalanceMinor()
-	must(s.agent, (*api).Reserve, s.another("thief").reserveRequest(wallet, 50))
+	must(s.agent, (*api).Reserve, s.another("thief").reserveFromWallet(wallet, 50))
 	s.expectFunds(wallet, balance-50, 50)
 
 	must(s.operator, (*api).RevokeCode, &cofferv1.RevokeCodeRequest{CodeId: card.GetCodeId()})
-	mustFail(s.agent, (*api).Reserve, s.another("late").reserveRequest(wallet, 50), ledger.CodeRefused)
+	mustFail(s.agent, (*api).Reserve, s.another("late").reserveFromWallet(wallet, 50), ledger.CodeRefused)
 	s.expectFunds(wallet, balance, 0)
 }
 
