@@ -25,7 +25,7 @@ func TestForms(t *testing.T) {
 		{&terms{Percent: 10, Combines: true}, `{"percent":10,"combines":true}`, false, "10% off (combines with other discounts)"},
 		{
 			&terms{Percent: 20, CapMinor: 1500, FreeShipping: true},
-			`{"percent":20,"free_shipping":true,"cap_minor":1500}`, false, "20% off, up to 15.00 USD, and free shipping",
+			`{"percent":20,"free_shipping":true,"cap_minor":1500}`, true, "20% off, up to 15.00 USD, and free shipping",
 		},
 		{
 			&terms{Buy: 2, Get: 1, Only: []string{"R&B", "jazz"}, Except: []string{"sale"}, Requires: []string{"vip"}},

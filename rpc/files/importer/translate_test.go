@@ -23,12 +23,12 @@ func TestTranslation(t *testing.T) {
 	)
 
 	for _, c := range []struct{ currency, file, want string }{
-		{"EUR", woo + "percent,20,no,,,,no,yes,", "payload:{percent:20} & !warning"},
-		{"EUR", woo + `Percentage discount,"12,5",false,0.00,0.00,[],false,false,a:0:{}`, "payload:{percent:12.5}"},
-		{"EUR", woo + "fixed_cart,7,,50,,,,,", "payload:{amount_minor:700,minimum_minor:5000}"},
-		{"JPY", woo + "fixed_cart,700.00,,5000,,,,,", "payload:{amount_minor:700,minimum_minor:5000}"},
-		{"EUR", woo + "fixed_cart,0,yes,30,,,,,", "payload:{free_shipping:true,minimum_minor:3000}"},
-		{"EUR", woo + "percent,10,yes,,,,,,", left + "coupon_amount:10 & exactly one"},
+		{"EUR", woo + "percent,20,no,,,,no,yes,", "payload:{percent:20,minimum_minor:0,cap_minor:null} & !warning"},
+		{"EUR", woo + `Percentage discount,"12,5",false,0.00,0.00,[],false,false,a:0:{}`, "payload:{percent:12.5,minimum_minor:0,cap_minor:null}"},
+		{"EUR", woo + "fixed_cart,7,,50,,,,,", "payload:{amount_minor:700,minimum_minor:5000,cap_minor:null}"},
+		{"JPY", woo + "fixed_cart,700.00,,5000,,,,,", "payload:{amount_minor:700,minimum_minor:5000,cap_minor:null}"},
+		{"EUR", woo + "fixed_cart,0,yes,30,,,,,", "payload:{free_shipping:true,minimum_minor:3000,cap_minor:null}"},
+		{"EUR", woo + "percent,10,yes,,,,,,", "payload:{percent:10,free_shipping:true,minimum_minor:0,cap_minor:null} & !warning"},
 		{"EUR", woo + "percent,50,,,,7,,,", left + `product_ids:7 & "product_ids"`},
 		{"EUR", woo + "percent,50,,,100,,,,", left + `"maximum_amount"`},
 		{"EUR", woo + "percent,50,,,,,yes,,", left + `"exclude_sale_items"`},
@@ -38,9 +38,9 @@ func TestTranslation(t *testing.T) {
 		{"EUR", woo + "fixed_cart,-5,,,,,,,", "problem: & negative"},
 		{"EUR", woo + "fixed_cart,1.000,,,,,,,", "problem: & thousands separator & --decimal-point"},
 
-		{"EUR", shopify + "-15.0,percentage,Amount Off,order,40.0,1", "payload:{percent:15,minimum_minor:4000} & !translated"},
-		{"EUR", shopify + "-7.5,fixed_amount,Amount Off,order,,", "payload:{amount_minor:750}"},
-		{"EUR", shopify + "-100.0,percentage,Free Shipping,shipping,,", "payload:{free_shipping:true}"},
+		{"EUR", shopify + "-15.0,percentage,Amount Off,order,40.0,1", "payload:{percent:15,minimum_minor:4000,cap_minor:null} & !translated"},
+		{"EUR", shopify + "-7.5,fixed_amount,Amount Off,order,,", "payload:{amount_minor:750,minimum_minor:0,cap_minor:null}"},
+		{"EUR", shopify + "-100.0,percentage,Free Shipping,shipping,,", "payload:{free_shipping:true,minimum_minor:0,cap_minor:null}"},
 		{"EUR", shopify + "-15.0,percentage,Amount Off,order,2,", left + "number of items"},
 		{"EUR", shopify + "-15.0,percentage,Amount Off,product,,", left + "discount_class:product"},
 		{"EUR", shopify + "-100.0,percentage,Buy X Get Y,product,,", left + "Discount Class"},
@@ -65,17 +65,17 @@ func TestTranslationReadsAValueOrStops(t *testing.T) {
 	)
 
 	for file, want := range map[string]string{
-		shopify + "−12.5" + percent:         "payload:{percent:12.5}",
-		shopify + "'−12.5" + percent:        "payload:{percent:12.5}",
-		shopify + "–12.5" + percent:         "payload:{percent:12.5}",
-		shopify + "－１２．５％" + percent:        "payload:{percent:12.5}",
-		shopify + "(12.5)" + percent:        "payload:{percent:12.5}",
-		shopify + "12.5-" + percent:         "payload:{percent:12.5}",
-		shopify + `"− 12,5 %"` + percent:    "payload:{percent:12.5}",
-		shopify + "-12.125" + percent:       "payload:{percent:12.125}",
-		shopify + "−7.50" + amount:          "payload:{amount_minor:750}",
-		shopify + "(7.50)" + amount:         "payload:{amount_minor:750}",
-		woo + "percent,10,FALSCH,,FALSCH,1": "payload:{percent:10}",
+		shopify + "−12.5" + percent:         "payload:{percent:12.5,minimum_minor:0,cap_minor:null}",
+		shopify + "'−12.5" + percent:        "payload:{percent:12.5,minimum_minor:0,cap_minor:null}",
+		shopify + "–12.5" + percent:         "payload:{percent:12.5,minimum_minor:0,cap_minor:null}",
+		shopify + "－１２．５％" + percent:        "payload:{percent:12.5,minimum_minor:0,cap_minor:null}",
+		shopify + "(12.5)" + percent:        "payload:{percent:12.5,minimum_minor:0,cap_minor:null}",
+		shopify + "12.5-" + percent:         "payload:{percent:12.5,minimum_minor:0,cap_minor:null}",
+		shopify + `"− 12,5 %"` + percent:    "payload:{percent:12.5,minimum_minor:0,cap_minor:null}",
+		shopify + "-12.125" + percent:       "payload:{percent:12.125,minimum_minor:0,cap_minor:null}",
+		shopify + "−7.50" + amount:          "payload:{amount_minor:750,minimum_minor:0,cap_minor:null}",
+		shopify + "(7.50)" + amount:         "payload:{amount_minor:750,minimum_minor:0,cap_minor:null}",
+		woo + "percent,10,FALSCH,,FALSCH,1": "payload:{percent:10,minimum_minor:0,cap_minor:null}",
 
 		shopify + "-0" + percent:                      stops + `Value "-0" is no discount`,
 		shopify + "-0.00" + amount:                    stops + `Value "-0.00" is no discount`,
@@ -104,7 +104,7 @@ func TestTranslationReadsAValueOrStops(t *testing.T) {
 	const thousand = woo + "fixed_cart,1.000,,,,1"
 	opt := translating("EUR")
 	opt.Numbers = table.NewNumbers(true, false)
-	checkOutcome(t, thousand, outcome(t, opt, thousand), "payload:{amount_minor:100000}")
+	checkOutcome(t, thousand, outcome(t, opt, thousand), "payload:{amount_minor:100000,minimum_minor:0,cap_minor:null}")
 }
 
 func TestTranslationStopsAtAChangeOfMeaning(t *testing.T) {
@@ -120,15 +120,15 @@ func TestTranslationStopsAtAChangeOfMeaning(t *testing.T) {
 	for file, want := range map[string]string{
 		woo + "percent,10,no,no,":           combining + "individual_use",
 		woo + "percent,10,,,":               combining + "individual_use",
-		woo + "percent,10,no,yes,":          "payload:{percent:10}",
-		woo + "percent,10,no,no,2020-01-01": "payload:{percent:10}",
+		woo + "percent,10,no,yes,":          "payload:{percent:10,minimum_minor:0,cap_minor:null}",
+		woo + "percent,10,no,no,2020-01-01": "payload:{percent:10,minimum_minor:0,cap_minor:null}",
 		woo + "fixed_cart,0,yes,yes,":       shipping,
 
 		shopify + tenOff + ",,1,Active":                                 combining + "Combines with Shipping Discounts",
 		shopify + tenOff + ",true,,Active":                              combining + "Combines with Product Discounts",
 		shopify + tenOff + "1,,,Disabled":                               combining + "Combines with Order Discounts",
-		shopify + tenOff + "1,1,1,Expired":                              "payload:{percent:10}",
-		shopify + tenOff + "false,0,,Active":                            "payload:{percent:10}",
+		shopify + tenOff + "1,1,1,Expired":                              "payload:{percent:10,minimum_minor:0,cap_minor:null}",
+		shopify + tenOff + "false,0,,Active":                            "payload:{percent:10,minimum_minor:0,cap_minor:null}",
 		shopify + "-100.0,percentage,Free Shipping,shipping,,,,Active":  shipping,
 		shopify + "-100.0,percentage,Free Shipping,shipping,1,,,Active": "problem: & --all-shipping & --no-combining",
 	} {
@@ -169,4 +169,40 @@ func TestNoWarningAboutCodesThatInherit(t *testing.T) {
 func TestInheritedPayloadsAreNotStored(t *testing.T) {
 	const file = `code,payload,payload_inherited¶A1,"{""percent"":10}",true¶A2,"{""percent"":20}",false`
 	checkOutcome(t, file, outcome(t, Options{Kind: Codes}, file), "code:A1 & !percent:10 & percent:20")
+}
+
+// A code that stood alone in the old system must not start to stack because its campaign does.
+func TestTranslationFollowsACombiningCampaign(t *testing.T) {
+	const woo = "post_title,discount_type,coupon_amount,individual_use¶A1,percent,10,"
+	opt := translating("EUR")
+	opt.GetBudget = func(string) (*cofferv1.Budget, error) {
+		return &cofferv1.Budget{Currency: "EUR", Discount: &cofferv1.Discount{Percent: 5, Combines: true}}, nil
+	}
+
+	for file, want := range map[string]string{woo + "no": "payload:{percent:10, & !problem", woo + "yes": "problem: & without --combines"} {
+		checkOutcome(t, file, outcome(t, opt, file), want)
+	}
+}
+
+func TestColumnsOfADiscount(t *testing.T) {
+	opt := translating("EUR")
+	opt.Translate = false
+
+	for file, want := range map[string]string{
+		"code,Percent Off¶A1,15 %":                 "payload:{percent:15} & !unpriced",
+		"code;percent;cap¶A1;12,5;30":              "payload:{percent:12.5,cap_minor:3000}",
+		"code,amount off,minimum,cap¶A1,7.50,0,":   "payload:{amount_minor:750,minimum_minor:0}",
+		"code,amount_minor,minimum_minor¶A1,750,5": "payload:{amount_minor:750,minimum_minor:5}",
+		"code,free_shipping,cap¶A1,yes,0":          "payload:{free_shipping:true,cap_minor:null}",
+		"code,percent¶A1,":                         "code:A1 & !payload",
+
+		"code,percent¶A1,0":               "problem: & takes nothing off",
+		"code,percent¶A1,120":             "problem: & is not from 0 to 100",
+		"code,percent¶A1,n/a":             "problem: & is not a percentage",
+		"code,percent,amount off¶A1,10,5": "problem: & both a percentage and an amount",
+		"code,percent,payload¶A1,10,x":    "another payload",
+		"code,discount¶A1,10%":            "problem: & percent",
+	} {
+		checkOutcome(t, file, outcome(t, opt, file), want)
+	}
 }

@@ -337,10 +337,12 @@ func (d *drill) raiseBehind(n *process) {
 	if err == nil {
 		d.Error("an old node executed a command after the format was raised")
 	}
-	timeout := time.AfterFunc(patience, func() { _ = n.cmd.Process.Kill() })
-	defer timeout.Stop()
+	timeout := time.AfterFunc(patience, func() { _ = n.cmd.Process.Signal(syscall.SIGQUIT) }) // which prints its stacks
 	exit := n.cmd.Wait()
 	n.gone = true
+	if hasExited := timeout.Stop(); !hasExited {
+		d.Fatalf("the resumed node did not exit:\n%s", n.cmd.Stderr)
+	}
 	contains(d.T, fmt.Sprint(n.cmd.Stderr), "the store's format was raised: upgrade this node")
 	d.Logf("the resumed node answered %q and ended with %v", err, exit)
 }

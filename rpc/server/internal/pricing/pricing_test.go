@@ -185,7 +185,7 @@ func TestMalformedPayloadsAreRefused(t *testing.T) {
 		`{"percent":50,"category":"socks"}`, `{"minimum_minor":1}`, `{"cap_minor":1}`,
 		`{"percent":0}`, `{"percent":-0.0001}`, `{"percent":100.0001}`, `{"percent":0.00001}`, `{"percent":"10"}`,
 		`{"amount_minor":0}`, `{"amount_minor":-1}`, `{"amount_minor":9223372036854775808}`,
-		`{"percent":10,"amount_minor":5}`, `{"percent":10,"free_shipping":true}`, `{"amount_minor":5,"free_shipping":true}`,
+		`{"percent":10,"amount_minor":5}`, `{"percent":0,"minimum_minor":1}`,
 		`{"percent":10,"cap_minor":0}`, `{"percent":10,"cap_minor":-1}`, `{"percent":10,"minimum_minor":-1}`,
 	} {
 		p := withCoupons(lines{goods("a", 100), shipping("b", 9)}, payload).cart(t).Price()

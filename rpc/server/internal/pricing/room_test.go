@@ -49,7 +49,7 @@ func TestSaleThatCannotPayGivesItsRoomBack(t *testing.T) {
 	c := crowdedSale(1, 17).cart(t)
 	expect(t, "the refusals at first", refused(c.Price()), "TOO_MANY_DISCOUNTS")
 
-	c.Price().Reject(rejectionOf(ledger.BudgetFrozenCode, "discount:P3"))
+	c.Price().Reject(rejectionOf(ledger.InsufficientBudget, "discount:P3"))
 	expect(t, "the 17th discount", heldOf(c.Price(), "discount:P16"), 4984)
 	expect(t, "the refusals", refused(c.Price()), "UNAVAILABLE")
 }
