@@ -93,7 +93,22 @@ func (n *Node) checkFormat(ctx context.Context, c *cluster.Cluster) (cluster.For
 		var evicted []string
 		if evicted, err = c.EvictOutdated(ctx); err == nil && len(evicted) > 0 {
 			n.log.Warn().Strs("nodes", evicted).Uint64("format", st.Format).Msg("evicted nodes that cannot read the store's format; upgrade them")
+			err = n.renewEvictions(ctx, c, evicted)
 		}
 	}
 	return st, err
+}
+
+// renewEvictions keeps changing the heartbeats of evicted nodes for as long as those nodes watch them. A node of release
+// 0.10.0 exits only if the other heartbeat under its ID is alive, and otherwise takes the ID back.
+func (n *Node) renewEvictions(ctx context.Context, c *cluster.Cluster, evicted []string) error {
+	for range n.cfg.Cluster.DeadAfter / n.cfg.Cluster.Heartbeat {
+		if !pause.For(ctx, n.cfg.Cluster.Heartbeat) {
+			break
+		}
+		if err := c.RenewEvictions(ctx, evicted); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -24,6 +24,8 @@ type InUseError struct {
 	// Lost reports that this process held the ID, and that the other process took it over because this one missed
 	// heartbeats.
 	Lost bool
+	// isEviction is set if a raise of the format or a copy of the store has replaced the heartbeat. No process beats 0.
+	isEviction bool
 }
 
 // Error describes the conflict and how to fix it.

@@ -217,6 +217,36 @@ func TestIDTaken(t *testing.T) {
 	})
 }
 
+// An eviction never beats. The node must not take that for a dead process, and claim its ID again.
+func TestEvictedNodeExits(t *testing.T) {
+	testengine.OnlyEmbedded(t, "it runs in fake time")
+	synctest.Test(t, func(t *testing.T) {
+		engine := testengine.Embedded(t, vfs.NewMem(), nil)
+		n := join(t, engine, "n1")
+		time.Sleep(5 * time.Second)
+
+		st := storetest.Open(t, engine, store.Options{Writer: "n2"})
+		err := st.DB().Transact(t.Context(), func(tx kv.Tx, _ kv.Attempt) error {
+			st.Cluster.Evict(tx, "n1", n.RunID())
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		time.Sleep(time.Minute)
+		select {
+		case err := <-n.done:
+			if !strings.Contains(err.Error(), "the store's format was raised") {
+				t.Errorf("ended with %v", err)
+			}
+		default:
+			t.Error("the node still runs")
+			n.end(t)
+		}
+	})
+}
+
 // flakyTable is a Table that temporarily returns an error.
 type flakyTable struct {
 	Table

@@ -170,6 +170,10 @@ func (m *Members) Run(ctx context.Context, address string) error {
 		}
 		err := m.tick(ctx)
 		if inUse := (*InUseError)(nil); errors.As(err, &inUse) {
+			if inUse.isEviction {
+				return inUse
+			}
+
 			// A store that was restored may hold the heartbeat of a process that has since died.
 			if err = m.Claim(ctx, address); err != nil {
 				return inUse

@@ -133,6 +133,19 @@ func (s *Cluster) EvictOutdated(ctx context.Context) (evicted []string, err erro
 	return evicted, err
 }
 
+// RenewEvictions changes the heartbeats that evictions have left for some nodes, as a live process would.
+func (s *Cluster) RenewEvictions(ctx context.Context, nodes []string) error {
+	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		members, err := s.Heartbeats(tx)
+		for _, m := range members {
+			if m.Address == evictedAddress && slices.Contains(nodes, m.Node) {
+				s.Evict(tx, m.Node, m.Run)
+			}
+		}
+		return err
+	})
+}
+
 // Evict replaces the heartbeat of a node's run with one that holds back no raise.
 func (s *Cluster) Evict(tx kv.Tx, node string, run uint64) {
 	placeholder := schema.Member{Node: node, Run: run + 1, Address: evictedAddress}
