@@ -12,6 +12,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/saga"
 )
 
+// obstacles has the verdicts under which an order must not ship, each with its text for the saga's history.
+var obstacles = map[ledger.Verdict]string{
+	ledger.VerdictUnderpaid: "the order is underpaid",
+	ledger.VerdictReview:    "the order needs a review",
+}
+
 // runOrderStep runs or compensates a step on a whole order.
 func (r *Runner) runOrderStep(ctx context.Context, c *saga.Call, cmd ledger.Command, reply *saga.Reply) {
 	if c.Message == saga.Cancel && cmd.Op != ledger.OpReleaseOrder {
@@ -47,9 +53,9 @@ func (r *Runner) runOrderStep(ctx context.Context, c *saga.Call, cmd ledger.Comm
 		setErrorReply(err, reply)
 		return
 	}
-	if c.Message == saga.Try && cmd.Op == ledger.OpCommitOrder && res.Order.Bill.Verdict == ledger.VerdictUnderpaid {
+	if obstacle := obstacles[res.Order.Bill.Verdict]; c.Message == saga.Try && cmd.Op == ledger.OpCommitOrder && obstacle != "" {
 		// A later step may ship. The payment stands, so the step must be cancelled unless a retry finds the order paid.
-		reply.Answer, reply.Text = saga.NoResponse, "the order is underpaid"
+		reply.Answer, reply.Text = saga.NoResponse, obstacle
 		return
 	}
 	amounts, total := map[string]string{}, int64(0)

@@ -169,6 +169,40 @@ func TestUnderpaidOrderDoesNotShip(t *testing.T) {
 	st.Audit()
 }
 
+// Somebody has reserved 30.00 more under the cart's ID, so the order needs a review.
+func TestOrderUnderReviewDoesNotShip(t *testing.T) {
+	t.Parallel()
+	st, to := storetest.New(t), &services{}
+	budget(st)
+	to.Before = func(saga.Body) int {
+		t.Error("the order ships")
+		return 0
+	}
+
+	foreign := storetest.Reserve("SPRING", "o", 3000)
+	hold := ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: tenant, Order: "o"}, TTL: foreign.TTL}
+	hold.Order = &ledger.OrderCommand{Revision: 1, Total: new(int64(10000)), Currency: "BRL"}
+
+	n := newNode(t, st, to, func(next sagas.Executor) sagas.Executor {
+		shop := orders.New(next, st.Store)
+		if err := shop.DoAll(t.Context(), []ledger.Command{hold})[0].Err; err != nil {
+			t.Fatal(err)
+		}
+		st.Must(foreign)
+		return shop
+	})
+
+	steps := `{"name":"x","steps":[{"name":"pay","command":"commit_order","with":{"revision":1,"paid":true}},` +
+		`{"name":"shipment","url":"https://ship.example"}]}`
+	if _, _, err := n.Start(t.Context(), request(t, "o", steps)); err != nil {
+		t.Fatal(err)
+	}
+	if s := n.finish(t, st, "o"); s.Status() != saga.Compensated {
+		t.Errorf("the saga is %s\n%s", s.Status(), story(s))
+	}
+	st.Audit()
+}
+
 // The customer pays the 90.00 of a cart, which another tab then raises from 100.00 to 1,000.00.
 func TestCommitOfAnOrderWithATotal(t *testing.T) {
 	t.Parallel()
