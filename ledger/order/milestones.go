@@ -45,6 +45,7 @@ func addVerdict(o *Order, added []event.Milestone, shown *ledger.Order) {
 	for i := range added {
 		switch m := &added[i]; {
 		case m.Kind != event.OrderPaid:
+		case !o.Raised: // a node of the last release could not decode the event
 		case shown != nil && shown.Pending == nil:
 			m.Verdict = shown.Bill.Verdict
 		default:

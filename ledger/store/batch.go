@@ -234,9 +234,6 @@ func (b *batch) flush() (writes attemptWrites) {
 	writes.blocks = b.books.Flush(b.incarnation)
 
 	milestones := b.rows.Milestones()
-	if b.s.db.KnownFormat() < schema.Format11 {
-		milestones.DropVerdicts()
-	}
 	b.usage.FlushAlerts(&milestones)
 	milestones.Put(b.s.keys, b.tx, b.incarnation, len(writes.blocks), b.now)
 

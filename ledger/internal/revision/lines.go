@@ -187,6 +187,10 @@ func (l Lines) undoneAmounts() (sum int64) {
 		}
 	}
 
+	if !l.standing.history.Refunds.has(func(r *Refund) bool { return r.Undone }) {
+		return sum
+	}
+
 	// A benefit that had got everything back has no column in the edit.
 	l.standing.Benefits.eachSpent(func(benefit string, a *ledger.Attempt) {
 		undidIt := func(r *Refund) bool {

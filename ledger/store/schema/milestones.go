@@ -58,15 +58,6 @@ func (m *Milestones) Add(tenant string, added ...event.Milestone) {
 	m.AddOfOrder(&order.Row{Tenant: tenant}, added...)
 }
 
-// DropVerdicts leaves out what nodes cannot decode before format 11.
-func (m *Milestones) DropVerdicts() {
-	for _, milestones := range m.byStream {
-		for i := range milestones {
-			milestones[i].Verdict = 0
-		}
-	}
-}
-
 // IsEmpty reports whether no milestone has been added.
 func (m *Milestones) IsEmpty() bool { return len(m.byStream) == 0 }
 

@@ -16,7 +16,8 @@ import (
 func (s *Rows) prefetchSiblings(c *ledger.Command) {
 	mayBeCoupon := c.CodeID != "" && c.CodeType != ledger.CodeTypeGiftCard && !c.Wallet
 	isTrial := ledger.CheckID("benefit_key", c.Key.Benefit) != nil // only that of CheckCode has an invalid key
-	if c.Op != ledger.OpReserve || !mayBeCoupon || c.Step != nil || c.Grant != nil || isTrial {
+	isCallersReserve := c.Op == ledger.OpReserve && c.Step == nil && c.Grant == nil
+	if !isCallersReserve || !mayBeCoupon || isTrial {
 		return
 	}
 
