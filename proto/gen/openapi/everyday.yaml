@@ -506,7 +506,9 @@ components:
           type: string
         payload:
           description: |-
-            The code's own discount as JSON text, such as {"percent": 20}, which replaces the discount of its campaign. The campaign's tags still apply. HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and cap_minor.
+            How the code's discount differs from that of its campaign, as JSON text such as {"percent": 20}.
+
+            The keys percent, amount_minor and free_shipping replace what the campaign gives. All its other terms stay, unless the keys minimum_minor and cap_minor replace them. A minimum of 0 and a cap of null remove them. While an approval rule for UPDATE or LIMIT exists, only UpdateCode can set such a payload.
 
             Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
           maxLength: 1024
@@ -530,7 +532,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         valid_for:
-          description: Ends the code this long after a customer gets it, unless end_time is earlier.
+          description: Ends the code this long after a customer gets it, unless end_time is earlier. If the code or its campaign has not started by then, the time runs from that start.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
@@ -657,7 +659,7 @@ components:
           format: date-time
           type: string
         customer:
-          description: The only customer who may redeem the code, if any, and when they got it.
+          description: The only customer who may redeem the code, if any, and when they got it. If valid_for has had to wait for the start of the code or its campaign, assign_time is that start.
           type: string
         discount:
           $ref: '#/components/schemas/Discount'
@@ -669,7 +671,7 @@ components:
             $ref: '#/components/schemas/LimitException'
           type: array
         expire_time:
-          description: When the code ends, from end_time and valid_for.
+          description: When the code ends, from end_time, valid_for and the current end of its campaign.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -2455,7 +2457,7 @@ components:
       type: string
     RefusedBenefit:
       additionalProperties: true
-      description: RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if the cart would otherwise have got its discount.
+      description: RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if the cart would otherwise have got its discount, unless the campaign is frozen or not funded.
       properties:
         code_index:
           description: As in AppliedBenefit. The label of an invalid code is its end, because it may be a mistyped gift card.

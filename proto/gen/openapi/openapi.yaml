@@ -1901,7 +1901,9 @@ components:
           type: string
         payload:
           description: |-
-            The code's own discount as JSON text, such as {"percent": 20}, which replaces the discount of its campaign. The campaign's tags still apply. HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and cap_minor.
+            How the code's discount differs from that of its campaign, as JSON text such as {"percent": 20}.
+
+            The keys percent, amount_minor and free_shipping replace what the campaign gives. All its other terms stay, unless the keys minimum_minor and cap_minor replace them. A minimum of 0 and a cap of null remove them. While an approval rule for UPDATE or LIMIT exists, only UpdateCode can set such a payload.
 
             Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
           maxLength: 1024
@@ -1925,7 +1927,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         valid_for:
-          description: Ends the code this long after a customer gets it, unless end_time is earlier.
+          description: Ends the code this long after a customer gets it, unless end_time is earlier. If the code or its campaign has not started by then, the time runs from that start.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
@@ -2225,7 +2227,7 @@ components:
           format: date-time
           type: string
         customer:
-          description: The only customer who may redeem the code, if any, and when they got it.
+          description: The only customer who may redeem the code, if any, and when they got it. If valid_for has had to wait for the start of the code or its campaign, assign_time is that start.
           type: string
         discount:
           allOf:
@@ -2239,7 +2241,7 @@ components:
             $ref: '#/components/schemas/LimitException'
           type: array
         expire_time:
-          description: When the code ends, from end_time and valid_for.
+          description: When the code ends, from end_time, valid_for and the current end of its campaign.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -8557,7 +8559,7 @@ components:
           type: boolean
       type: object
     RefusedBenefit:
-      description: RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if the cart would otherwise have got its discount.
+      description: RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if the cart would otherwise have got its discount, unless the campaign is frozen or not funded.
       properties:
         code_index:
           description: As in AppliedBenefit. The label of an invalid code is its end, because it may be a mistyped gift card.
@@ -10538,7 +10540,7 @@ components:
           description: |-
             For an order that is paid in parts, such as card and store balance, the name of this part. The parts field is the number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
 
-            If the other parts never arrive, the order stays UNPAID without a case, and its holds expire. Refund the paid part when you cancel such an order.
+            If the other parts never arrive, the order stays UNPAID, and its holds expire. After facts.deadline, each paid part has a case until the rest is paid or the part is refunded.
           maxLength: 128
           type: string
         parts:
@@ -12826,7 +12828,7 @@ paths:
       description: |-
         ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A rejected claim is not recorded, so its key can be sent again.
 
-        Claims take from all batches of the budget, and skip used codes. Fund the budget for the share of claimed codes that you expect to be redeemed.
+        Claims take from all batches of the budget, and skip used codes. Fund the budget for the share of claimed codes that you expect to be redeemed. A budget that was never funded, or has spent all its funds, rejects claims with INSUFFICIENT_BUDGET.
       operationId: CouponClaimCode
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13148,7 +13150,7 @@ paths:
         - CouponService
   /coffer.v1.CouponService/ListCustomerCodes:
     post:
-      description: ListCustomerCodes lists the codes that a customer has claimed or was issued.
+      description: ListCustomerCodes lists the codes that a customer has claimed or was issued. The role checkout gets whole coupons, and no gift cards.
       operationId: CouponListCustomerCodes
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13199,7 +13201,7 @@ paths:
         - CouponService
   /coffer.v1.CouponService/UpdateCode:
     post:
-      description: UpdateCode changes, pauses or resumes a code, and keeps its counts. A later end revives an expired code. Approval rules for LIMIT apply, except to a pause. A shared code of a shared budget changes in all regions.
+      description: UpdateCode changes, pauses or resumes a code, and keeps its counts. A later end revives an expired code. Approval rules for LIMIT apply, except to a pause, and those for UPDATE apply to the payload. A shared code of a shared budget changes in all regions.
       operationId: CouponUpdateCode
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -16356,7 +16358,7 @@ paths:
 
         hold_order makes reservations, all or none, which have no verdict. It takes the fields of HoldOrder, with revision 1 by default, but no lines, total or codes, because a saga stores its inputs. For a verdict, hold the cart before the saga starts, and commit it with commit_order. The result has the sum in amount_minor, and each amount in benefits. reserve also takes wallet, up_to and zero_cost, but no code. A quote may come from an earlier step, as in ${price.quote}.
 
-        commit_order takes revision. With paid, commit_order or the confirm of hold_order is never rejected. On an order, the step counts as the payment of what its revision had due, so do not report that payment again. It then requires revision, unless HoldOrder has made the order's only one. Its cancel reverses the payment. While the order is underpaid, commit_order counts as a step that does not respond, so no later step ships it.
+        commit_order takes revision. With paid, commit_order or the confirm of hold_order is never rejected. On an order, the step counts as the payment of what its revision had due, so do not report that payment again. It then requires revision, unless HoldOrder has made the order's only one. Its cancel reverses the payment. While the order is underpaid or needs a review, commit_order counts as a step that does not respond, so no later step ships it.
 
         If a step is rejected, running steps finish before earlier steps are cancelled. A step that never responds is cancelled too. If that step is final, the other steps are cancelled, and the saga is STUCK.
 

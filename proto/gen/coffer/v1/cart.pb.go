@@ -789,7 +789,7 @@ func (x *NearMiss) GetGiftTags() []string {
 }
 
 // RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if
-// the cart would otherwise have got its discount.
+// the cart would otherwise have got its discount, unless the campaign is frozen or not funded.
 type RefusedBenefit struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Reason RefusalReason          `protobuf:"varint,1,opt,name=reason,proto3,enum=coffer.v1.RefusalReason" json:"reason,omitempty"`

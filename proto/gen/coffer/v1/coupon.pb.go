@@ -273,7 +273,8 @@ type CodeTerms struct {
 	// The code is valid from start_time until end_time. An unset time means no bound.
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	EndTime   *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	// Ends the code this long after a customer gets it, unless end_time is earlier.
+	// Ends the code this long after a customer gets it, unless end_time is earlier. If the code or its campaign has not
+	// started by then, the time runs from that start.
 	ValidFor *durationpb.Duration `protobuf:"bytes,5,opt,name=valid_for,json=validFor,proto3" json:"valid_for,omitempty"`
 	// Publishes the note code.expiring this long before the end, unless the code is in stock or has no uses left.
 	Notice *durationpb.Duration `protobuf:"bytes,6,opt,name=notice,proto3" json:"notice,omitempty"`
@@ -281,9 +282,11 @@ type CodeTerms struct {
 	ClaimsPerCustomer int64 `protobuf:"varint,7,opt,name=claims_per_customer,json=claimsPerCustomer,proto3" json:"claims_per_customer,omitempty"`
 	// Publishes a note whenever a code of a batch is claimed, is issued or expires.
 	Events bool `protobuf:"varint,8,opt,name=events,proto3" json:"events,omitempty"`
-	// The code's own discount as JSON text, such as {"percent": 20}, which replaces the discount of its campaign. The
-	// campaign's tags still apply. HoldCart needs an object with one of percent, amount_minor and free_shipping, and
-	// optionally minimum_minor and cap_minor.
+	// How the code's discount differs from that of its campaign, as JSON text such as {"percent": 20}.
+	//
+	// The keys percent, amount_minor and free_shipping replace what the campaign gives. All its other terms stay, unless
+	// the keys minimum_minor and cap_minor replace them. A minimum of 0 and a cap of null remove them. While an approval
+	// rule for UPDATE or LIMIT exists, only UpdateCode can set such a payload.
 	//
 	// Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
 	Payload string `protobuf:"bytes,9,opt,name=payload,proto3" json:"payload,omitempty"`
@@ -484,13 +487,14 @@ type Coupon struct {
 	Terms  *CodeTerms `protobuf:"bytes,7,opt,name=terms,proto3" json:"terms,omitempty"`
 	// The number of uses that are held or committed.
 	Used int64 `protobuf:"varint,8,opt,name=used,proto3" json:"used,omitempty"`
-	// The only customer who may redeem the code, if any, and when they got it.
+	// The only customer who may redeem the code, if any, and when they got it. If valid_for has had to wait for the start of
+	// the code or its campaign, assign_time is that start.
 	Customer   string                 `protobuf:"bytes,9,opt,name=customer,proto3" json:"customer,omitempty"`
 	AssignTime *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=assign_time,json=assignTime,proto3" json:"assign_time,omitempty"`
 	// The idempotency key and the eligibility of the claim, if the code was claimed.
 	ClaimKey    string       `protobuf:"bytes,11,opt,name=claim_key,json=claimKey,proto3" json:"claim_key,omitempty"`
 	Eligibility *Eligibility `protobuf:"bytes,12,opt,name=eligibility,proto3" json:"eligibility,omitempty"`
-	// When the code ends, from end_time and valid_for.
+	// When the code ends, from end_time, valid_for and the current end of its campaign.
 	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
 	BatchId    string                 `protobuf:"bytes,14,opt,name=batch_id,json=batchId,proto3" json:"batch_id,omitempty"`
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`

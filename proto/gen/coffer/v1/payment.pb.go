@@ -378,8 +378,8 @@ type StartPaymentRequest struct {
 	// For an order that is paid in parts, such as card and store balance, the name of this part. The parts field is the
 	// number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
 	//
-	// If the other parts never arrive, the order stays UNPAID without a case, and its holds expire. Refund the paid part
-	// when you cancel such an order.
+	// If the other parts never arrive, the order stays UNPAID, and its holds expire. After facts.deadline, each paid part
+	// has a case until the rest is paid or the part is refunded.
 	Part  string `protobuf:"bytes,7,opt,name=part,proto3" json:"part,omitempty"`
 	Parts uint32 `protobuf:"varint,8,opt,name=parts,proto3" json:"parts,omitempty"`
 	// The id of an earlier payment that this payment replaces. It must be for the same part and have an unknown outcome.

@@ -3343,8 +3343,8 @@ class PaymentService(AsyncService):
         part: For an order that is paid in parts, such as card and store balance, the name of this part. The parts
         field is the number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
 
-        If the other parts never arrive, the order stays UNPAID without a case, and its holds expire. Refund the
-        paid part when you cancel such an order.
+        If the other parts never arrive, the order stays UNPAID, and its holds expire. After facts.deadline, each
+        paid part has a case until the rest is paid or the part is refunded.
 
         supersedes: The id of an earlier payment that this payment replaces. It must be for the same part and have
         an unknown outcome.
@@ -3920,7 +3920,8 @@ class CouponService(AsyncService):
         page_size: int | None = None,
         page_token: str | None = None,
     ) -> messages.ListCustomerCodesResponse:
-        """ListCustomerCodes lists the codes that a customer has claimed or was issued.
+        """ListCustomerCodes lists the codes that a customer has claimed or was issued. The role checkout gets whole
+        coupons, and no gift cards.
 
         state: If set, lists only the codes in this state.
 
@@ -3945,7 +3946,8 @@ class CouponService(AsyncService):
         rejected claim is not recorded, so its key can be sent again.
 
         Claims take from all batches of the budget, and skip used codes. Fund the budget for the share of claimed
-        codes that you expect to be redeemed.
+        codes that you expect to be redeemed. A budget that was never funded, or has spent all its funds, rejects
+        claims with INSUFFICIENT_BUDGET.
 
         idempotency_key: Scoped to budget and customer. A repeated key returns the same code.
         """
@@ -4014,7 +4016,8 @@ class CouponService(AsyncService):
         exceptions: List[messages.LimitException] | None = None,
     ) -> messages.UpdateCodeResponse:
         """UpdateCode changes, pauses or resumes a code, and keeps its counts. A later end revives an expired code.
-        Approval rules for LIMIT apply, except to a pause. A shared code of a shared budget changes in all regions.
+        Approval rules for LIMIT apply, except to a pause, and those for UPDATE apply to the payload. A shared code
+        of a shared budget changes in all regions.
 
         code_id: Set either code_id or code. Every other field is left unchanged if unset.
 
@@ -5291,8 +5294,8 @@ class SagaService(AsyncService):
         commit_order takes revision. With paid, commit_order or the confirm of hold_order is never rejected. On an
         order, the step counts as the payment of what its revision had due, so do not report that payment again. It
         then requires revision, unless HoldOrder has made the order's only one. Its cancel reverses the payment.
-        While the order is underpaid, commit_order counts as a step that does not respond, so no later step ships
-        it.
+        While the order is underpaid or needs a review, commit_order counts as a step that does not respond, so no
+        later step ships it.
 
         If a step is rejected, running steps finish before earlier steps are cancelled. A step that never responds
         is cancelled too. If that step is final, the other steps are cancelled, and the saga is STUCK.

@@ -2009,7 +2009,7 @@ RefusalReason = Literal[
 
 class RefusedBenefit(TypedDict):
     """RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is
-    listed if the cart would otherwise have got its discount.
+    listed if the cart would otherwise have got its discount, unless the campaign is frozen or not funded.
     """
     reason: RefusalReason
     #: The reason as an English sentence for the shopper.
@@ -4547,7 +4547,8 @@ class CodeTerms(TypedDict, total=False):
     #: The code is valid from start_time until end_time. An unset time means no bound.
     start_time: Timestamp
     end_time: Timestamp
-    #: Ends the code this long after a customer gets it, unless end_time is earlier.
+    #: Ends the code this long after a customer gets it, unless end_time is earlier. If the code or its campaign has
+    #: not started by then, the time runs from that start.
     valid_for: Duration
     #: Publishes the note code.expiring this long before the end, unless the code is in stock or has no uses left.
     notice: Duration
@@ -4555,9 +4556,11 @@ class CodeTerms(TypedDict, total=False):
     claims_per_customer: int
     #: Publishes a note whenever a code of a batch is claimed, is issued or expires.
     events: bool
-    #: The code's own discount as JSON text, such as {"percent": 20}, which replaces the discount of its campaign.
-    #: The campaign's tags still apply. HoldCart needs an object with one of percent, amount_minor and
-    #: free_shipping, and optionally minimum_minor and cap_minor.
+    #: How the code's discount differs from that of its campaign, as JSON text such as {"percent": 20}.
+    #:
+    #: The keys percent, amount_minor and free_shipping replace what the campaign gives. All its other terms stay,
+    #: unless the keys minimum_minor and cap_minor replace them. A minimum of 0 and a cap of null remove them. While
+    #: an approval rule for UPDATE or LIMIT exists, only UpdateCode can set such a payload.
     #:
     #: Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call
     #: HoldOrder.
@@ -4616,13 +4619,14 @@ class Coupon(TypedDict):
     terms: NotRequired[CodeTerms]
     #: The number of uses that are held or committed.
     used: int
-    #: The only customer who may redeem the code, if any, and when they got it.
+    #: The only customer who may redeem the code, if any, and when they got it. If valid_for has had to wait for the
+    #: start of the code or its campaign, assign_time is that start.
     customer: str
     assign_time: NotRequired[str]
     #: The idempotency key and the eligibility of the claim, if the code was claimed.
     claim_key: str
     eligibility: NotRequired[Eligibility]
-    #: When the code ends, from end_time and valid_for.
+    #: When the code ends, from end_time, valid_for and the current end of its campaign.
     expire_time: NotRequired[str]
     batch_id: str
     create_time: NotRequired[str]

@@ -255,13 +255,15 @@ type CouponServiceClient interface {
 	GetCode(context.Context, *v1.GetCodeRequest) (*v1.GetCodeResponse, error)
 	// ListCodes lists the codes of a budget or of one of its batches. A page may be short and still have a next token.
 	ListCodes(context.Context, *v1.ListCodesRequest) (*v1.ListCodesResponse, error)
-	// ListCustomerCodes lists the codes that a customer has claimed or was issued.
+	// ListCustomerCodes lists the codes that a customer has claimed or was issued. The role checkout gets whole coupons,
+	// and no gift cards.
 	ListCustomerCodes(context.Context, *v1.ListCustomerCodesRequest) (*v1.ListCustomerCodesResponse, error)
 	// ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A rejected claim
 	// is not recorded, so its key can be sent again.
 	//
 	// Claims take from all batches of the budget, and skip used codes. Fund the budget for the share of claimed codes
-	// that you expect to be redeemed.
+	// that you expect to be redeemed. A budget that was never funded, or has spent all its funds, rejects claims with
+	// INSUFFICIENT_BUDGET.
 	ClaimCode(context.Context, *v1.ClaimCodeRequest) (*v1.ClaimCodeResponse, error)
 	// ClaimCodes makes several claims in one call. Each succeeds or is rejected on its own.
 	ClaimCodes(context.Context, *v1.ClaimCodesRequest) (*v1.ClaimCodesResponse, error)
@@ -274,7 +276,8 @@ type CouponServiceClient interface {
 	// A usable code is never deleted.
 	RevokeCode(context.Context, *v1.RevokeCodeRequest) (*v1.RevokeCodeResponse, error)
 	// UpdateCode changes, pauses or resumes a code, and keeps its counts. A later end revives an expired code. Approval
-	// rules for LIMIT apply, except to a pause. A shared code of a shared budget changes in all regions.
+	// rules for LIMIT apply, except to a pause, and those for UPDATE apply to the payload. A shared code of a shared budget
+	// changes in all regions.
 	UpdateCode(context.Context, *v1.UpdateCodeRequest) (*v1.UpdateCodeResponse, error)
 	// FindGiftCards lists the gift cards whose codes end in the given characters, or all of them. The codes are masked.
 	FindGiftCards(context.Context, *v1.FindGiftCardsRequest) (*v1.FindGiftCardsResponse, error)
@@ -339,13 +342,15 @@ type CouponServiceHandler interface {
 	GetCode(context.Context, *v1.GetCodeRequest) (*v1.GetCodeResponse, error)
 	// ListCodes lists the codes of a budget or of one of its batches. A page may be short and still have a next token.
 	ListCodes(context.Context, *v1.ListCodesRequest) (*v1.ListCodesResponse, error)
-	// ListCustomerCodes lists the codes that a customer has claimed or was issued.
+	// ListCustomerCodes lists the codes that a customer has claimed or was issued. The role checkout gets whole coupons,
+	// and no gift cards.
 	ListCustomerCodes(context.Context, *v1.ListCustomerCodesRequest) (*v1.ListCustomerCodesResponse, error)
 	// ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A rejected claim
 	// is not recorded, so its key can be sent again.
 	//
 	// Claims take from all batches of the budget, and skip used codes. Fund the budget for the share of claimed codes
-	// that you expect to be redeemed.
+	// that you expect to be redeemed. A budget that was never funded, or has spent all its funds, rejects claims with
+	// INSUFFICIENT_BUDGET.
 	ClaimCode(context.Context, *v1.ClaimCodeRequest) (*v1.ClaimCodeResponse, error)
 	// ClaimCodes makes several claims in one call. Each succeeds or is rejected on its own.
 	ClaimCodes(context.Context, *v1.ClaimCodesRequest) (*v1.ClaimCodesResponse, error)
@@ -358,7 +363,8 @@ type CouponServiceHandler interface {
 	// A usable code is never deleted.
 	RevokeCode(context.Context, *v1.RevokeCodeRequest) (*v1.RevokeCodeResponse, error)
 	// UpdateCode changes, pauses or resumes a code, and keeps its counts. A later end revives an expired code. Approval
-	// rules for LIMIT apply, except to a pause. A shared code of a shared budget changes in all regions.
+	// rules for LIMIT apply, except to a pause, and those for UPDATE apply to the payload. A shared code of a shared budget
+	// changes in all regions.
 	UpdateCode(context.Context, *v1.UpdateCodeRequest) (*v1.UpdateCodeResponse, error)
 	// FindGiftCards lists the gift cards whose codes end in the given characters, or all of them. The codes are masked.
 	FindGiftCards(context.Context, *v1.FindGiftCardsRequest) (*v1.FindGiftCardsResponse, error)

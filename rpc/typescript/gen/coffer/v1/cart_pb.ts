@@ -411,7 +411,7 @@ export const NearMissSchema: GenMessage<NearMiss> = /*@__PURE__*/
 
 /**
  * RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if
- * the cart would otherwise have got its discount.
+ * the cart would otherwise have got its discount, unless the campaign is frozen or not funded.
  *
  * @generated from message coffer.v1.RefusedBenefit
  */

@@ -58,7 +58,8 @@ export type CodeTerms = Message<"coffer.v1.CodeTerms"> & {
   endTime?: Timestamp | undefined;
 
   /**
-   * Ends the code this long after a customer gets it, unless end_time is earlier.
+   * Ends the code this long after a customer gets it, unless end_time is earlier. If the code or its campaign has not
+   * started by then, the time runs from that start.
    *
    * @generated from field: google.protobuf.Duration valid_for = 5;
    */
@@ -86,9 +87,11 @@ export type CodeTerms = Message<"coffer.v1.CodeTerms"> & {
   events: boolean;
 
   /**
-   * The code's own discount as JSON text, such as {"percent": 20}, which replaces the discount of its campaign. The
-   * campaign's tags still apply. HoldCart needs an object with one of percent, amount_minor and free_shipping, and
-   * optionally minimum_minor and cap_minor.
+   * How the code's discount differs from that of its campaign, as JSON text such as {"percent": 20}.
+   *
+   * The keys percent, amount_minor and free_shipping replace what the campaign gives. All its other terms stay, unless
+   * the keys minimum_minor and cap_minor replace them. A minimum of 0 and a cap of null remove them. While an approval
+   * rule for UPDATE or LIMIT exists, only UpdateCode can set such a payload.
    *
    * Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
    *
@@ -210,7 +213,8 @@ export type Coupon = Message<"coffer.v1.Coupon"> & {
   used: bigint;
 
   /**
-   * The only customer who may redeem the code, if any, and when they got it.
+   * The only customer who may redeem the code, if any, and when they got it. If valid_for has had to wait for the start of
+   * the code or its campaign, assign_time is that start.
    *
    * @generated from field: string customer = 9;
    */
@@ -234,7 +238,7 @@ export type Coupon = Message<"coffer.v1.Coupon"> & {
   eligibility?: Eligibility | undefined;
 
   /**
-   * When the code ends, from end_time and valid_for.
+   * When the code ends, from end_time, valid_for and the current end of its campaign.
    *
    * @generated from field: google.protobuf.Timestamp expire_time = 13;
    */
@@ -2181,7 +2185,8 @@ export const CouponService: GenService<{
     output: typeof ListCodesResponseSchema;
   },
   /**
-   * ListCustomerCodes lists the codes that a customer has claimed or was issued.
+   * ListCustomerCodes lists the codes that a customer has claimed or was issued. The role checkout gets whole coupons,
+   * and no gift cards.
    *
    * @generated from rpc coffer.v1.CouponService.ListCustomerCodes
    */
@@ -2195,7 +2200,8 @@ export const CouponService: GenService<{
    * is not recorded, so its key can be sent again.
    *
    * Claims take from all batches of the budget, and skip used codes. Fund the budget for the share of claimed codes
-   * that you expect to be redeemed.
+   * that you expect to be redeemed. A budget that was never funded, or has spent all its funds, rejects claims with
+   * INSUFFICIENT_BUDGET.
    *
    * @generated from rpc coffer.v1.CouponService.ClaimCode
    */
@@ -2240,7 +2246,8 @@ export const CouponService: GenService<{
   },
   /**
    * UpdateCode changes, pauses or resumes a code, and keeps its counts. A later end revives an expired code. Approval
-   * rules for LIMIT apply, except to a pause. A shared code of a shared budget changes in all regions.
+   * rules for LIMIT apply, except to a pause, and those for UPDATE apply to the payload. A shared code of a shared budget
+   * changes in all regions.
    *
    * @generated from rpc coffer.v1.CouponService.UpdateCode
    */

@@ -63,8 +63,8 @@ export type StartPaymentRequest = Message<"coffer.v1.StartPaymentRequest"> & {
    * For an order that is paid in parts, such as card and store balance, the name of this part. The parts field is the
    * number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
    *
-   * If the other parts never arrive, the order stays UNPAID without a case, and its holds expire. Refund the paid part
-   * when you cancel such an order.
+   * If the other parts never arrive, the order stays UNPAID, and its holds expire. After facts.deadline, each paid part
+   * has a case until the rest is paid or the part is refunded.
    *
    * @generated from field: string part = 7;
    */

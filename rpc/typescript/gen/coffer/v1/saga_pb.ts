@@ -673,7 +673,7 @@ export const SagaService: GenService<{
    * commit_order takes revision. With paid, commit_order or the confirm of hold_order is never rejected. On an order, the
    * step counts as the payment of what its revision had due, so do not report that payment again. It then requires
    * revision, unless HoldOrder has made the order's only one. Its cancel reverses the payment. While the order is
-   * underpaid, commit_order counts as a step that does not respond, so no later step ships it.
+   * underpaid or needs a review, commit_order counts as a step that does not respond, so no later step ships it.
    *
    * If a step is rejected, running steps finish before earlier steps are cancelled. A step that never responds is
    * cancelled too. If that step is final, the other steps are cancelled, and the saga is STUCK.
