@@ -106,6 +106,10 @@ var updatingCommands = map[string]updating{
 			"--per-customer 3 --customer ann", "exceptions", "--uses 6", "terms.uses$|left", "--per-customer 2", "uses_per_customer",
 			"--starts " + in2031, "start_time", "--ends " + in2041, "end_time|expire_time", "--payload b", "payload",
 			"--unlimited", "terms.uses$|left", "--forever", "end_time|expire_time",
+			`--payload={"percent":10,"minimum_minor":500,"cap_minor":900}`, "payload|discount",
+			"--percent 12", "payload|discount.percent", "--minimum 6", "payload|discount.minimum", "--cap 8", "payload|discount.cap",
+			"--percent 12 --free-shipping", "payload|discount.free_shipping",
+			"--amount-off 5 --free-shipping", "payload|discount.(amount|percent|cap)",
 		},
 	},
 	"code batch update": {
