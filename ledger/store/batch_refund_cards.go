@@ -61,6 +61,10 @@ func (t orderTransaction) SoldCards(c *ledger.Command) ([]revision.SoldCard, err
 		if err := t.describeSale(&cards[i], void, currency); err != nil {
 			return nil, err
 		}
+
+		if wallet, _ := t.books.Cached(void.Budget); wallet != nil && wallet.SoldWith != o.ID {
+			cards[i].OtherOrder = wallet.SoldWith
+		}
 	}
 	return cards, nil
 }

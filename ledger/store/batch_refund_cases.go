@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -20,21 +21,25 @@ type refundEffects struct {
 }
 
 func (b *batch) observeRefunds(o *rows.Order) refundEffects {
-	unpaid := b.unpaidCards(o)
+	return b.effectsOf(o, b.unpaidCards(o))
+}
+
+func (b *batch) effectsOf(o *rows.Order, unpaid []revision.UnpaidCards) refundEffects {
 	return refundEffects{ofRefunds: append(b.unusableRefunds(o), b.claimedReturns(o)...), ofCards: casesOfCards(o, unpaid), unpaid: unpaid}
 }
 
 // followRefunds opens and closes the cases, and freezes the gift cards, for what the command c has changed since before.
 func (b *batch) followRefunds(c *ledger.Command, o *rows.Order, before refundEffects) error {
-	after := b.observeRefunds(o)
+	unpaid := b.unpaidCards(o)
+	if err := b.stopBoughtCards(c, o, before.unpaid, unpaid); err != nil {
+		return err
+	}
 
+	after := b.effectsOf(o, unpaid)
 	if err := b.s.Cases.Change(b.tx, b.now, before.ofRefunds, after.ofRefunds, "the refund was undone"); err != nil {
 		return err
 	}
-	if err := b.s.Cases.Change(b.tx, b.now, before.ofCards, after.ofCards, "its cause was undone, or the cards were paid for or returned"); err != nil {
-		return err
-	}
-	return b.stopBoughtCards(c, o, before.unpaid, after.unpaid)
+	return b.s.Cases.Change(b.tx, b.now, before.ofCards, after.ofCards, "its cause was undone, or the cards were paid for or returned")
 }
 
 // unusableRefunds returns a case for each refund whose value has not reached the customer. A gift card has paid 40, and has
@@ -109,7 +114,28 @@ func casesOfCards(o *rows.Order, unpaid []revision.UnpaidCards) (found []casefil
 		}
 		found = append(found, c)
 	}
-	return found
+
+	if slices.ContainsFunc(unpaid, revision.UnpaidCards.FollowReversal) {
+		return found
+	}
+	return append(found, caseOfStoppedCards(o)...)
+}
+
+// caseOfStoppedCards returns a case for the cards that an order has frozen, if no reversal of the order stands for them. The
+// money has then gone back by a payout, or with a registered payment.
+func caseOfStoppedCards(o *rows.Order) []casefile.Case {
+	cards, price := o.History.StoppedCards()
+	if len(cards) == 0 {
+		return nil
+	}
+
+	c := casefile.Case{Tenant: o.Tenant, Kind: casefile.SoldCardUnpaid, Order: o.ID, Subject: o.ID}
+	c.Amount, c.Currency = price, o.History.Current().Price.Currency
+
+	const format = "the order no longer pays for gift cards of %s, and has frozen them; void their sale (coffer wallet void), " +
+		"and close this case; their wallets are %s"
+	c.Evidence = ledger.Truncate(fmt.Sprintf(format, money.Text(c.Amount, c.Currency), listWallets(cards)), casefile.MaxText)
+	return []casefile.Case{c}
 }
 
 func listWallets(cards []revision.BoughtCard) string {

@@ -21,7 +21,7 @@ type BoughtCard struct {
 	// Price is in the order's currency, and Revision is the one that was paid at the sale.
 	Price    int64
 	Revision uint64
-	// Stopped is set from the reversal that leaves the card unpaid until it is paid for again, whoever unfreezes it meanwhile.
+	// Stopped is set from the command that leaves the card unpaid until it is paid for again, whoever unfreezes it meanwhile.
 	Stopped bool
 }
 
@@ -117,10 +117,7 @@ func (s Standing) StopCards(before, after []UnpaidCards) (freeze, unfreeze []str
 	// A person may unfreeze a card while its dispute is open. Only another reversal freezes it again.
 	isNewReversal := reversed != nil && !reversed.repeats(reversedBefore)
 
-	paid := s.priceOfCardLines()
-	if reversed != nil && s.lacksMoney() {
-		paid = 0
-	}
+	paid, hasGoneBack := s.paidForCards(reversed != nil)
 	unpaid := uncoveredCards(s.history.standingCards(nil), paid)
 
 	for card := range each(s.history.Cards) {
@@ -128,7 +125,7 @@ func (s Standing) StopCards(before, after []UnpaidCards) (freeze, unfreeze []str
 		isPaidAgain := card.Stopped && !isUnpaid && s.Gap.Verdict != ledger.VerdictReview
 
 		switch {
-		case isUnpaid && isNewReversal:
+		case isUnpaid && isNewReversal, isUnpaid && hasGoneBack && !card.Stopped:
 			card.Stopped = true
 			freeze = append(freeze, card.Wallet)
 		case isPaidAgain:
@@ -137,6 +134,33 @@ func (s Standing) StopCards(before, after []UnpaidCards) (freeze, unfreeze []str
 		}
 	}
 	return freeze, unfreeze
+}
+
+// paidForCards returns how much of the order's gift card lines is paid, and whether that is less because the order is short
+// of money.
+//
+// Shoes of 50 and a card of 80 were paid with 130. After a chargeback of any amount, the card is unpaid. A payout of 5 may
+// only have overtaken its goodwill, but one of 60 leaves 70 for a card of 80.
+func (s Standing) paidForCards(isReversed bool) (paid int64, hasGoneBack bool) {
+	price := s.priceOfCardLines()
+	isShort := s.Gap.Verdict == ledger.VerdictUnpaid || s.Gap.Verdict == ledger.VerdictUnderpaid
+	isChargedBack := slices.ContainsFunc(s.history.Registered, func(r RegisteredRefund) bool { return r.Kind == OfPayment })
+	money := max(0, s.Account.Settled.Amount-s.Account.Returns.Credited)
+
+	switch {
+	case (isReversed || isChargedBack) && s.lacksMoney():
+		return 0, isShort
+	case isShort && money < price:
+		return money, true
+	default:
+		return price, false
+	}
+}
+
+// StoppedCards returns the bought cards that are unpaid and that no return has taken back, and their price.
+func (h *History) StoppedCards() (cards []BoughtCard, price int64) {
+	cards = slices.DeleteFunc(h.standingCards(nil), func(card BoughtCard) bool { return !card.Stopped })
+	return cards, sumPrices(cards)
 }
 
 // repeats reports whether u says no more than earlier, which may be nil.

@@ -19,6 +19,8 @@ const cardsField = "gift_card_wallets"
 type SoldCard struct {
 	// Wallet is the name in the request. Grant is the key of the sale, or empty if the wallet is no gift card that was sold.
 	Wallet, Grant string
+	// OtherOrder is the order that the sale has named, unless that is the order of the return.
+	OtherOrder string
 	ledger.CardSale
 }
 
@@ -147,6 +149,8 @@ func checkCardFits(card SoldCard, terms cardTerms) *ledger.Rejection {
 	switch {
 	case card.Grant == "" || card.Price == 0:
 		return unfitCard(card, "is not the wallet of a gift card that was sold in the order's currency")
+	case card.OtherOrder != "": // its buyer would lose the card, and this customer would keep one
+		return unfitCard(card, "was bought by order "+ledger.Excerpt(card.OtherOrder))
 	case terms.Uncovered == 0:
 		return unfitCard(card, "is a card more than the returned lines have bought")
 	case card.Returns.Value == card.Value: // one void card must not answer for two lines, or for two orders
