@@ -3,6 +3,7 @@ package importer
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -80,7 +81,14 @@ func (r *row) percentOff() float64 {
 	}
 
 	cell := ruleCell{r.heading("percent"), r.cell("percent").Unrounded()}
-	return (&rules{row: r}).percent(cell, positive)
+	in := &rules{row: r}
+	percent := in.percent(cell, positive)
+
+	// A spreadsheet stores 15 % as 0.15, which would take 0.15 off 100.00.
+	if mayBeFraction := percent > 0 && percent < 1 && !strings.ContainsAny(cell.text, "%％"); mayBeFraction {
+		in.reject(cell, "may be a fraction, so it needs a percent sign, as in 15% or 0.15%")
+	}
+	return percent
 }
 
 // discountAmount returns an amount in the minor units of a campaign, or 0 for an empty cell.

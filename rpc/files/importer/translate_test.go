@@ -197,10 +197,12 @@ func TestColumnsOfADiscount(t *testing.T) {
 		"code,percent¶A1,":                         "code:A1 & !payload",
 
 		"code,percent¶A1,0":               "problem: & takes nothing off",
+		"code,percent¶A1,0.15":            "problem: & may be a fraction",
+		"code,percent¶A1,0.5%":            "payload:{percent:0.5}",
 		"code,percent¶A1,120":             "problem: & is not from 0 to 100",
 		"code,percent¶A1,n/a":             "problem: & is not a percentage",
 		"code,percent,amount off¶A1,10,5": "problem: & both a percentage and an amount",
-		"code,percent,payload¶A1,10,x":    "another payload",
+		"code,percent,payload¶A1,10,x":    "problem: & another payload",
 		"code,discount¶A1,10%":            "problem: & percent",
 	} {
 		checkOutcome(t, file, outcome(t, opt, file), want)
