@@ -91,6 +91,13 @@ type CampaignRows struct {
 	totals []ledger.LimitView
 	// funds is what the campaign has for any order, and room is the largest amount of which ampleCarts would fit.
 	funds, room int64
+	// isFunded is set if the campaign has been given funds, whether or not any are left.
+	isFunded bool
+}
+
+// IsAnnounced reports whether shoppers may learn of the campaign, which they may not while it is frozen or not funded.
+func (r *CampaignRows) IsAnnounced() bool {
+	return r.isFunded && r.campaign.State != ledger.BudgetFrozen
 }
 
 // FundsForAnyone returns the campaign's funds, or 0 unless it was open and no limit could keep them from a shopper.
@@ -182,7 +189,13 @@ func (b *batch) readRoom(reads *sharedReads, rows *CampaignRows) (err error) {
 		}
 	}
 
-	if rows.funds, err = b.fundsForAnyOrder(campaign, buckets); err != nil {
+	total, err := b.books.Total(campaign.ID)
+	if err != nil {
+		return err
+	}
+	rows.isFunded = total.Funded > 0
+
+	if rows.funds, err = b.fundsForAnyOrder(campaign, total.Available, buckets); err != nil {
 		return err
 	}
 
@@ -204,13 +217,12 @@ func (b *batch) readRoom(reads *sharedReads, rows *CampaignRows) (err error) {
 }
 
 // fundsForAnyOrder returns what a campaign has for an order, whichever of the buckets serves it.
-func (b *batch) fundsForAnyOrder(campaign *ledger.Budget, buckets []ledger.BucketID) (int64, error) {
-	total, err := b.books.Total(campaign.ID)
-	if err != nil || campaign.Policy.Exhaustion != ledger.Strict {
-		return total.Available, err
+func (b *batch) fundsForAnyOrder(campaign *ledger.Budget, available int64, buckets []ledger.BucketID) (int64, error) {
+	if campaign.Policy.Exhaustion != ledger.Strict {
+		return available, nil
 	}
 
-	least := total.Available
+	least := available
 	for _, id := range buckets {
 		bucket, err := b.books.Bucket(id) // Total has loaded it
 		if err != nil {

@@ -45,14 +45,15 @@ func TestDiscountForms(t *testing.T) {
 
 	b.fill(b.open("create-campaign?id=SPRING&amount=9000&currency=JPY&offer=shop"))
 	for query, want := range map[string]string{
-		"percent=200":            "must be from 0 to 100",
-		"shipping=yes&percent=5": "exactly one of",
-		"percent=20&off=5":       "exactly one of",
-		"minimum=50":             "exactly one of",
-		"off=5&cap=3":            "A fixed amount cannot have a cap.",
+		"percent=200":      "must be from 0 to 100",
+		"percent=20&off=5": "both a percentage and an amount",
+		"off=5&cap=3":      "A fixed amount cannot have a cap.",
 	} {
 		b.send("add-codes?id=SPRING&code=SAVE&"+query, "form", b.open("add-codes?id=SPRING").field("form")).has(t, want)
 	}
+
+	b.perform("budget?id=SPRING", "add-codes", "code", "BOTH", "percent", "5", "shipping", "yes", "minimum", "0", "cap", "0")
+	o.wantPayload("BOTH", `{"percent":5,"free_shipping":true,"minimum_minor":0,"cap_minor":null}`)
 
 	b.perform("budget?id=SPRING", "add-codes", "code", "SAVE", "percent", "20", "cap", "3000")
 	o.wantPayload("SAVE", `{"percent":20,"cap_minor":3000}`)

@@ -374,9 +374,8 @@ func TestChangeOfDiscountNeedsApproval(t *testing.T) {
 		o.wantDue(9500, "SAVE")
 
 		cleared := b.fill(b.previewOf(b.open(changeSpring), "reason", "r"), "clear", "yes")
-		if op == ledger.OpLimit { // that rule also covers the code
-			approver.perform("approval?"+cleared.url.RawQuery, "approve")
-		}
+		o.wantDue(9500, "SAVE") // either rule also covers the code
+		approver.perform("approval?"+cleared.url.RawQuery, "approve")
 		o.wantDue(7500, "SAVE")
 	}
 }

@@ -943,7 +943,10 @@
                   "cap_minor": "0",
                   "buy": 0,
                   "get": 0,
-                  "except": ["sale"]
+                  "except": ["sale"],
+                  "minimum_units": "0",
+                  "max_units": "0",
+                  "price_minor": "0"
                 },
                 "availability": "AVAILABILITY_NOT_FUNDED"
               }
@@ -1008,7 +1011,10 @@
                   "cap_minor": "0",
                   "buy": 0,
                   "get": 0,
-                  "except": ["sale"]
+                  "except": ["sale"],
+                  "minimum_units": "0",
+                  "max_units": "0",
+                  "price_minor": "0"
                 },
                 "availability": "AVAILABILITY_OPEN"
               }
@@ -1065,7 +1071,10 @@
                   "cap_minor": "0",
                   "buy": 0,
                   "get": 0,
-                  "except": ["sale"]
+                  "except": ["sale"],
+                  "minimum_units": "0",
+                  "max_units": "0",
+                  "price_minor": "0"
                 },
                 "availability": "AVAILABILITY_ACTIVE"
               }

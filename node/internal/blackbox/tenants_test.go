@@ -255,6 +255,7 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 		out["plan"], out["period"] = "pro", "PLAN_PERIOD_MONTH"
 	case "SellGiftCard":
 		delete(out, "wallet")
+		delete(out, "order_id") // that order has bought no card
 	case "RedeemCode":
 		out["code"], out["attributes"] = "OURS-777123", map[string]any{"customer": "c-1"}
 	case "MergeWallets", "TransferCredits":

@@ -1926,7 +1926,7 @@ components:
           description: True if this reversal has undone a mistaken collection.
           type: boolean
         note:
-          description: Why the refund or its undo has moved less than was asked, which benefits it has left out for lack of a quote, and which shares cannot be spent. Empty otherwise.
+          description: Why the refund or its undo has moved less than was asked, which benefits it has left out for lack of a quote, which shares cannot be spent, and which free goods a return has left alone in the order. Empty otherwise.
           type: string
         other_payment_ids:
           description: The other payments that stood when this refund of everything named one. The whole order is refunded, so refund them too.
@@ -2718,7 +2718,7 @@ components:
           type: string
         order_id:
           description: |-
-            The order that has bought the card. If its payment is reversed, the card is frozen until it is paid for again.
+            The order that has bought the card. If its payment is reversed or paid out, the card is frozen until it is paid for again.
 
             The order must be SHIP with nothing to collect, and its gift_card lines must cover the prices of its cards.
           maxLength: 128

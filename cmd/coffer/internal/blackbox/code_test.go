@@ -52,6 +52,7 @@ func TestCodeFiles(t *testing.T) {
 	for range 2 {
 		contains(t, s.cli(t, "code", "import", "SPRING", good, "--column", "code=Gutschein", "--claims"), "COMPLETED", "2 of 2")
 	}
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100", "--key", "f")
 	contains(t, s.cli(t, "code", "claim", "SPRING", "--customer", "c-2", "--key", "k"), "LONG-1", "ACTIVE")
 	contains(t, s.cli(t, "code", "issue", "SPRING", file("customer\nc-2\n"), "--pattern", "HI-######", "--id", "mail"), "1 of 1")
 	contains(t, s.cli(t, "code", "list", "--customer", "c-2"), "LONG-1", "HI-")

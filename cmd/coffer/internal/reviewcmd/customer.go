@@ -88,9 +88,9 @@ leave counters, exceptions, refusals, claims and the archive. In texts, a value 
 their messages, so sending them again is a conflict. Carts and imported codes keep a hash of
 their whole request, to recognize a retry.
 
-Balances do not change, and refunds and retries of orders still work. The customer's coupons
-become unusable, and gift cards work for whoever has their text. If the customer returns,
-limits start from zero.
+Balances do not change, and refunds and retries of orders still work. The codes of the
+customer's coupons and personal gift cards become unusable; "coffer card replace" gives such a
+card a new one. If the customer returns, limits start from zero.
 
 Open holds, money in the customer's wallets, and unfinished sagas, tasks and approvals delay
 the erasure. It continues by itself, also after a restart; repeat the command to have it

@@ -3258,7 +3258,7 @@ type SellGiftCardRequest struct {
 	// What the card sells for, if not its amount; see GrantRequest.price_minor.
 	PriceMinor    *int64 `protobuf:"varint,11,opt,name=price_minor,json=priceMinor,proto3,oneof" json:"price_minor,omitempty"`
 	PriceCurrency string `protobuf:"bytes,12,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
-	// The order that has bought the card. If its payment is reversed, the card is frozen until it is paid for again.
+	// The order that has bought the card. If its payment is reversed or paid out, the card is frozen until it is paid for again.
 	//
 	// The order must be SHIP with nothing to collect, and its gift_card lines must cover the prices of its cards.
 	OrderId       string `protobuf:"bytes,13,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`

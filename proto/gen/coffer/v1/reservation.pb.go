@@ -1688,7 +1688,7 @@ type OrderRefund struct {
 	// The requested lines that no quote lists. They returned nothing.
 	UnmatchedLineIds []string `protobuf:"bytes,4,rep,name=unmatched_line_ids,json=unmatchedLineIds,proto3" json:"unmatched_line_ids,omitempty"`
 	// Why the refund or its undo has moved less than was asked, which benefits it has left out for lack of a quote,
-	// and which shares cannot be spent. Empty otherwise.
+	// which shares cannot be spent, and which free goods a return has left alone in the order. Empty otherwise.
 	Note string `protobuf:"bytes,5,opt,name=note,proto3" json:"note,omitempty"`
 	// The payment that this refund returns in full, if the order did not need it: another one has paid for the same cart,
 	// or this one has bought nothing. Empty otherwise.

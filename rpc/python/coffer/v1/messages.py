@@ -2316,7 +2316,7 @@ class OrderRefund(TypedDict):
     #: The requested lines that no quote lists. They returned nothing.
     unmatched_line_ids: List[str]
     #: Why the refund or its undo has moved less than was asked, which benefits it has left out for lack of a quote,
-    #: and which shares cannot be spent. Empty otherwise.
+    #: which shares cannot be spent, and which free goods a return has left alone in the order. Empty otherwise.
     note: str
     #: The payment that this refund returns in full, if the order did not need it: another one has paid for the same
     #: cart, or this one has bought nothing. Empty otherwise.

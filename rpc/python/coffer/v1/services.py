@@ -1302,8 +1302,8 @@ class CreditService(Service):
 
         price_minor: What the card sells for, if not its amount; see GrantRequest.price_minor.
 
-        order_id: The order that has bought the card. If its payment is reversed, the card is frozen until it is
-        paid for again.
+        order_id: The order that has bought the card. If its payment is reversed or paid out, the card is frozen
+        until it is paid for again.
 
         The order must be SHIP with nothing to collect, and its gift_card lines must cover the prices of its cards.
         """

@@ -40,20 +40,41 @@ func (m *Memory) FundsForAnyone(ctx context.Context, tenant string, campaigns []
 	if len(campaigns) == 0 {
 		return nil, nil
 	}
-	now := m.store.Now()
-
-	// All reads run at once.
-	reads := make([]*read, len(campaigns))
-	for i, name := range campaigns {
-		reads[i] = m.recall(ctx, key{subject: ofCampaign, tenant: tenant, campaign: name}, now)
-	}
 
 	funds := make(map[string]int64, len(campaigns))
-	for i, r := range reads {
+	for i, r := range m.recallEach(ctx, ofCampaign, tenant, campaigns) {
 		if err := r.await(ctx); err != nil {
 			return nil, err
 		}
 		funds[campaigns[i]] = r.campaign.FundsForAnyone()
 	}
 	return funds, nil
+}
+
+// Unannounced returns those of some campaigns that are frozen or not funded, such as a sale that awaits its approval.
+func (m *Memory) Unannounced(ctx context.Context, tenant string, campaigns []string) (found []string, _ error) {
+	if len(campaigns) == 0 {
+		return nil, nil
+	}
+
+	for i, r := range m.recallEach(ctx, ofCampaign, tenant, campaigns) {
+		if err := r.await(ctx); err != nil {
+			return nil, err
+		}
+		if !r.campaign.IsAnnounced() {
+			found = append(found, campaigns[i])
+		}
+	}
+	return found, nil
+}
+
+// recallEach is like recall for each of some campaigns. All reads run at once.
+func (m *Memory) recallEach(ctx context.Context, about subject, tenant string, campaigns []string) []*read {
+	now := m.store.Now()
+
+	reads := make([]*read, len(campaigns))
+	for i, name := range campaigns {
+		reads[i] = m.recall(ctx, key{subject: about, tenant: tenant, campaign: name}, now)
+	}
+	return reads
 }

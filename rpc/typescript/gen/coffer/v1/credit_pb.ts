@@ -1860,7 +1860,7 @@ export type SellGiftCardRequest = Message<"coffer.v1.SellGiftCardRequest"> & {
   priceCurrency: string;
 
   /**
-   * The order that has bought the card. If its payment is reversed, the card is frozen until it is paid for again.
+   * The order that has bought the card. If its payment is reversed or paid out, the card is frozen until it is paid for again.
    *
    * The order must be SHIP with nothing to collect, and its gift_card lines must cover the prices of its cards.
    *

@@ -977,7 +977,7 @@ export type OrderRefund = Message<"coffer.v1.OrderRefund"> & {
 
   /**
    * Why the refund or its undo has moved less than was asked, which benefits it has left out for lack of a quote,
-   * and which shares cannot be spent. Empty otherwise.
+   * which shares cannot be spent, and which free goods a return has left alone in the order. Empty otherwise.
    *
    * @generated from field: string note = 5;
    */
