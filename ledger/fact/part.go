@@ -21,7 +21,9 @@ func (p *planner) planPaidPart(f *Row) Verdict {
 	part := p.view.History.Payment(f.Ref)
 
 	switch {
-	case part == nil || !p.view.History.IsOrder(): // the order cannot be judged any more, so a person must
+	case p.concernsReservations(f):
+		return leaveToPerson(f, ofReservations)
+	case part == nil: // the order cannot be judged any more, so a person must
 		return leaveToPerson(f, notRecorded)
 	case part.Settled:
 		return p.conclude(f, step{reason: "the order is paid"})
