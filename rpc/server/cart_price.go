@@ -26,6 +26,7 @@ func (s *cartService) PriceCart(ctx context.Context, m *cofferv1.HoldCartRequest
 	// A cart without an order is like the first hold of a new one, also for the count of its guesses.
 	if !view.namesOrder {
 		m.OrderId = "view-" + rand.Text()
+		defer func() { m.OrderId = "" }() // a caller in this process may send m again
 	}
 
 	res, err := s.admitCart(ctx, shedding.Check, m, view)
