@@ -52,9 +52,6 @@ func TestDiscountForms(t *testing.T) {
 		b.send("add-codes?id=SPRING&code=SAVE&"+query, "form", b.open("add-codes?id=SPRING").field("form")).has(t, want)
 	}
 
-	b.perform("budget?id=SPRING", "add-codes", "code", "BOTH", "percent", "5", "shipping", "yes", "minimum", "0", "cap", "0")
-	o.wantPayload("BOTH", `{"percent":5,"free_shipping":true,"minimum_minor":0,"cap_minor":null}`)
-
 	b.perform("budget?id=SPRING", "add-codes", "code", "SAVE", "percent", "20", "cap", "3000")
 	o.wantPayload("SAVE", `{"percent":20,"cap_minor":3000}`)
 
@@ -73,6 +70,9 @@ func TestDiscountForms(t *testing.T) {
 	b.perform("search?q=SAVE", "revoke-code")
 	b.perform("search?q=RADIO", "revoke-code")
 	b.open("add-codes?id=SPRING").has(t, `name="minimum" value=""`)
+
+	b.perform("budget?id=SPRING", "add-codes", "code", "BOTH", "percent", "5", "shipping", "yes", "minimum", "0", "cap", "0")
+	o.wantPayload("BOTH", `{"percent":5,"free_shipping":true,"minimum_minor":0,"cap_minor":null}`)
 }
 
 func TestFormsKeepAShopsOwnPayload(t *testing.T) {
