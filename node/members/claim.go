@@ -24,7 +24,7 @@ type InUseError struct {
 	// Lost reports that this process held the ID, and that the other process took it over because this one missed
 	// heartbeats.
 	Lost bool
-	// isEviction is set if a raise of the format or a copy of the store has replaced the heartbeat. No process beats 0.
+	// isEviction is set if the other heartbeat belongs to no process, and tells this one to exit.
 	isEviction bool
 }
 
@@ -91,9 +91,14 @@ type claimObserver struct {
 func (w *claimObserver) observe(stored schema.Member) {
 	if w.member.Run != stored.Run || w.member.Beat != stored.Beat {
 		w.member, w.since = stored, time.Now()
-		w.changes++
+		if !isEviction(stored) { // its renewals must not keep the upgraded node from starting
+			w.changes++
+		}
 	}
 }
+
+// isEviction reports whether a raise of the format or a copy of the store has written a heartbeat. No process beats 0.
+func isEviction(m schema.Member) bool { return m.Beat == 0 }
 
 // staleHeartbeat returns the observed heartbeat if it has been unchanged for at least the duration deadAfter. Otherwise
 // it returns the zero value.

@@ -244,6 +244,21 @@ func TestEvictedNodeExits(t *testing.T) {
 			t.Error("the node still runs")
 			n.end(t)
 		}
+
+		// The upgraded node starts while the eviction is being renewed.
+		upgraded := join(t, engine, "n1")
+		for range 4 {
+			time.Sleep(time.Second)
+			if err := st.Cluster.RenewEvictions(t.Context(), []string{"n1"}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(10 * time.Second)
+
+		if rows, _, err := st.Cluster.Members(t.Context()); err != nil || len(rows) != 1 || rows[0].Run != upgraded.RunID() {
+			t.Errorf("rows %+v, %v", rows, err)
+		}
+		upgraded.end(t)
 	})
 }
 

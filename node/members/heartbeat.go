@@ -95,7 +95,7 @@ func (m *Members) write(ctx context.Context) (*cluster.Roster, error) {
 
 	stored, roster, err := m.table.HeartbeatAndRead(ctx, own)
 	if err == nil && stored.Run != m.run {
-		return nil, &InUseError{Node: m.self, Address: stored.Address, Lost: true, isEviction: stored.Beat == 0}
+		return nil, &InUseError{Node: m.self, Address: stored.Address, Lost: true, isEviction: isEviction(stored)}
 	}
 	return roster, err
 }
