@@ -160,7 +160,7 @@ limit update cap --uses 2 --for member=a --starts 2099-01-01T00:00:00Z => no sta
 limit get cap => !2099-
 code update HI --per-customer 2 --customer a --ends 2099-01-01T00:00:00Z => cannot apply to one customer
 code get HI => !2099-`,
-	"discounts": inputBudget + `code import B <code,discount_rate,max_uses|A,15,5|B,40,5> => --payload-column & nothing was imported
+	"discounts": inputBudget + `code import B <code,discount_rate,max_uses|A,15,5|B,40,5> => --column percent= & nothing was imported
 code import B <code,discount_percent,max_uses|A,15,5|B,40,5> --payload-column discount_percent
 code check B => \"discount_percent\":\"40\"
 code import B <code,discount_percent,max_uses|C,15,5>
