@@ -106,7 +106,7 @@ var pageCalls = map[string][2]string{
 	"limits":    {"LimitService/ListLimits"},
 	"codes":     {"CouponService/ListCodes", "id=WELCOME"},
 	"code":      {"CouponService/GetCode", "id=CODE"},
-	"customer":  {"ReservationService/ListReservations", "id=c-17"},
+	"customer":  {"ReservationService/FindReservations", "id=c-17"},
 	"erasure":   {"CustomerService/GetErasure", "id=e-1"},
 	"report":    {"ReportService/GetReport", "funder=brand&from=2026-03"},
 	"export":    {"ReportService/Export"},

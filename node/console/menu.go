@@ -26,7 +26,7 @@ var audiences = []struct {
 		{"limits", "Limits", cofferv1connect.LimitServiceListLimitsProcedure},
 	}},
 	{"Support", []area{
-		{"customer", "Customers", cofferv1connect.ReservationServiceListReservationsProcedure},
+		{"customer", "Customers", cofferv1connect.ReservationServiceFindReservationsProcedure},
 		{"orders", "Orders", cofferv1connect.ReservationServiceListReservationsProcedure},
 		{"wallets", "Wallets", cofferv1connect.CreditServiceListWalletsProcedure},
 	}},

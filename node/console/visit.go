@@ -69,7 +69,7 @@ func (v *visit) CanSee(page string) bool {
 		"entries": cofferv1connect.LedgerServiceListEntriesProcedure, "proof": cofferv1connect.LedgerServiceReplayProcedure,
 		"export": cofferv1connect.ReportServiceExportProcedure, "report": cofferv1connect.ReportServiceGetReportProcedure,
 		"case": cofferv1connect.CaseServiceGetCaseProcedure, "payment": cofferv1connect.PaymentServiceGetPaymentProcedure, "saga": cofferv1connect.SagaServiceGetSagaProcedure,
-		"customer": cofferv1connect.ReservationServiceListReservationsProcedure, "approval": cofferv1connect.ApprovalServiceGetApprovalProcedure,
+		"customer": cofferv1connect.ReservationServiceFindReservationsProcedure, "approval": cofferv1connect.ApprovalServiceGetApprovalProcedure,
 		"queue": cofferv1connect.QueueServiceListJobsProcedure, "sink": cofferv1connect.SinkServiceGetSinkProcedure,
 		"paid-orders": cofferv1connect.ReservationServiceListOrdersProcedure,
 		"cases":       cofferv1connect.CaseServiceListCasesProcedure,
