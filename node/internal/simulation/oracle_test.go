@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -177,8 +178,15 @@ func (a *agent) judgeMoney(acc *account, b books, open []*cofferv1.Case) {
 
 // judgeCases requires an incident for every case, and a case for every incident that cannot go unnoticed.
 func (a *agent) judgeCases(acc *account, open []*cofferv1.Case) {
+	// A payout still counts after some benefits have been archived, but its return cannot. That leaves the order underpaid.
+	awaitsArchivedReturn := slices.ContainsFunc(open, func(c *cofferv1.Case) bool {
+		return strings.HasPrefix(c.GetEvidence(), "REFUND_SUCCEEDED") && strings.Contains(c.GetEvidence(), "moved to archive file")
+	})
+
 	for _, c := range open {
-		if !slices.ContainsFunc(acc.incidents, func(i incident) bool { return slices.Contains(i.kinds, c.GetKind()) }) {
+		hasIncident := slices.ContainsFunc(acc.incidents, func(i incident) bool { return slices.Contains(i.kinds, c.GetKind()) })
+		followsReturn := c.GetKind() == "UNDERPAID" && awaitsArchivedReturn
+		if !hasIncident && !followsReturn {
 			a.fail(acc.id, "case %s is open without cause: %s", c.GetCaseId(), c.GetEvidence())
 		}
 	}
