@@ -381,6 +381,14 @@ components:
           pattern: ^-?[0-9]+$
           type: string
       type: object
+    ChargeStage:
+      description: ChargeStage says how far the work was when its total was taken. The total of the highest stage stands, whichever arrives last.
+      enum:
+        - CHARGE_STAGE_UNSPECIFIED
+        - CHARGE_STAGE_RUNNING
+        - CHARGE_STAGE_ENDED
+        - CHARGE_STAGE_FINAL
+      type: string
     CheckCodeRequest:
       properties:
         attributes:
@@ -2097,6 +2105,11 @@ components:
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
+        unpaid_minor:
+          description: The part of a charge's total that did not fit the wallet. It has an UNPAID_WORK case. Repeating the total, or Reclaim, collects it.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         warning:
           description: Set if the usage of a charge or settlement was not recorded as you have stated it. The cost is billed regardless.
           type: string
@@ -2768,9 +2781,18 @@ components:
         attempt:
           description: The attempt number that the Hold or Charge had.
           type: integer
+        attributes:
+          additionalProperties:
+            type: string
+          description: The attributes of a charge that the total opens; see HoldRequest.attributes. An existing charge keeps its own.
+          type: object
         correlation_id:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
+          type: string
+        currency:
+          description: With a stage and a wallet, lets the total open the charge if nothing was held. Must match the wallet's currency.
+          maxLength: 12
           type: string
         job_id:
           description: The id of the charge.
@@ -2783,6 +2805,8 @@ components:
         partial:
           description: If true, the remainder stays held for further settlements.
           type: boolean
+        stage:
+          $ref: '#/components/schemas/ChargeStage'
         usage:
           $ref: '#/components/schemas/ModelUsage'
         wallet:
@@ -2935,6 +2959,9 @@ components:
           type: string
         state:
           $ref: '#/components/schemas/BudgetState'
+        top_up_due:
+          description: True if the wallet is open, is below its lowest alert threshold, and has alerted for that threshold or for a refusal since its last grant. An automatic top-up should buy credits now.
+          type: boolean
         wallet:
           type: string
       type: object

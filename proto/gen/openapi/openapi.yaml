@@ -5444,6 +5444,19 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        running_minor:
+          description: The running total that is billed if the hold expires.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        stage:
+          description: The stage of the total that stands, if the charge has one.
+          enum:
+            - CHARGE_STAGE_UNSPECIFIED
+            - CHARGE_STAGE_RUNNING
+            - CHARGE_STAGE_ENDED
+            - CHARGE_STAGE_FINAL
+          type: string
         state:
           enum:
             - JOB_STATE_UNSPECIFIED
@@ -5457,6 +5470,11 @@ components:
             - JOB_STATE_REJECTED
             - JOB_STATE_CANCELLED
             - JOB_STATE_VOID
+          type: string
+        unpaid_minor:
+          description: The part of the cost that did not fit the wallet. Repeating the total, or Reclaim, collects it.
+          example: "1250"
+          pattern: ^-?[0-9]+$
           type: string
         wallet:
           type: string
@@ -7315,6 +7333,11 @@ components:
           description: When the command took effect.
           example: "2026-05-31T12:00:00Z"
           format: date-time
+          type: string
+        unpaid_minor:
+          description: The part of a charge's total that did not fit the wallet. It has an UNPAID_WORK case. Repeating the total, or Reclaim, collects it.
+          example: "1250"
+          pattern: ^-?[0-9]+$
           type: string
         warning:
           description: Set if the usage of a charge or settlement was not recorded as you have stated it. The cost is billed regardless.
@@ -10157,9 +10180,18 @@ components:
         attempt:
           description: The attempt number that the Hold or Charge had.
           type: integer
+        attributes:
+          additionalProperties:
+            type: string
+          description: The attributes of a charge that the total opens; see HoldRequest.attributes. An existing charge keeps its own.
+          type: object
         correlation_id:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
+          type: string
+        currency:
+          description: With a stage and a wallet, lets the total open the charge if nothing was held. Must match the wallet's currency.
+          maxLength: 12
           type: string
         job_id:
           description: The id of the charge.
@@ -10172,6 +10204,14 @@ components:
         partial:
           description: If true, the remainder stays held for further settlements.
           type: boolean
+        stage:
+          description: If set, amount_minor and usage are the charge's totals so far. Totals may be repeated, and may arrive in any order. They exclude partial and operation_id.
+          enum:
+            - CHARGE_STAGE_UNSPECIFIED
+            - CHARGE_STAGE_RUNNING
+            - CHARGE_STAGE_ENDED
+            - CHARGE_STAGE_FINAL
+          type: string
         usage:
           allOf:
             - $ref: '#/components/schemas/ModelUsage'
@@ -11775,6 +11815,9 @@ components:
             - BUDGET_STATE_FROZEN
             - BUDGET_STATE_CLOSED
           type: string
+        top_up_due:
+          description: True if the wallet is open, is below its lowest alert threshold, and has alerted for that threshold or for a refusal since its last grant. An automatic top-up should buy credits now.
+          type: boolean
         wallet:
           type: string
       type: object

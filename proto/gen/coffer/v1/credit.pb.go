@@ -181,6 +181,65 @@ func (StatementRowKind) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{1}
 }
 
+// ChargeStage says how far the work was when its total was taken. The total of the highest stage stands, whichever
+// arrives last.
+type ChargeStage int32
+
+const (
+	// A plain settlement, whose amount is not a total.
+	ChargeStage_CHARGE_STAGE_UNSPECIFIED ChargeStage = 0
+	// A count during the work. It keeps the hold alive, and is billed only if the hold expires. The highest stands.
+	ChargeStage_CHARGE_STAGE_RUNNING ChargeStage = 1
+	// The count when the work stopped. It ends the hold. The highest stands.
+	ChargeStage_CHARGE_STAGE_ENDED ChargeStage = 2
+	// The true cost. The latest stands, but repeating an earlier amount and usage is a replay. An amount of 0 reports a
+	// failure, and yields to any other final total.
+	ChargeStage_CHARGE_STAGE_FINAL ChargeStage = 3
+)
+
+// Enum value maps for ChargeStage.
+var (
+	ChargeStage_name = map[int32]string{
+		0: "CHARGE_STAGE_UNSPECIFIED",
+		1: "CHARGE_STAGE_RUNNING",
+		2: "CHARGE_STAGE_ENDED",
+		3: "CHARGE_STAGE_FINAL",
+	}
+	ChargeStage_value = map[string]int32{
+		"CHARGE_STAGE_UNSPECIFIED": 0,
+		"CHARGE_STAGE_RUNNING":     1,
+		"CHARGE_STAGE_ENDED":       2,
+		"CHARGE_STAGE_FINAL":       3,
+	}
+)
+
+func (x ChargeStage) Enum() *ChargeStage {
+	p := new(ChargeStage)
+	*p = x
+	return p
+}
+
+func (x ChargeStage) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ChargeStage) Descriptor() protoreflect.EnumDescriptor {
+	return file_coffer_v1_credit_proto_enumTypes[2].Descriptor()
+}
+
+func (ChargeStage) Type() protoreflect.EnumType {
+	return &file_coffer_v1_credit_proto_enumTypes[2]
+}
+
+func (x ChargeStage) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ChargeStage.Descriptor instead.
+func (ChargeStage) EnumDescriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{2}
+}
+
 // JobState is the state of a job's charge.
 type JobState int32
 
@@ -247,11 +306,11 @@ func (x JobState) String() string {
 }
 
 func (JobState) Descriptor() protoreflect.EnumDescriptor {
-	return file_coffer_v1_credit_proto_enumTypes[2].Descriptor()
+	return file_coffer_v1_credit_proto_enumTypes[3].Descriptor()
 }
 
 func (JobState) Type() protoreflect.EnumType {
-	return &file_coffer_v1_credit_proto_enumTypes[2]
+	return &file_coffer_v1_credit_proto_enumTypes[3]
 }
 
 func (x JobState) Number() protoreflect.EnumNumber {
@@ -260,7 +319,7 @@ func (x JobState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use JobState.Descriptor instead.
 func (JobState) EnumDescriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{2}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{3}
 }
 
 type WalletPolicy struct {
@@ -481,7 +540,10 @@ type Wallet struct {
 	// GetWallet and ListWallets set it.
 	Availability Availability `protobuf:"varint,25,opt,name=availability,proto3,enum=coffer.v1.Availability" json:"availability,omitempty"`
 	// The current code, if the wallet is a gift card. Only GetWallet and ListWallets set it.
-	Card          *WalletCard `protobuf:"bytes,26,opt,name=card,proto3" json:"card,omitempty"`
+	Card *WalletCard `protobuf:"bytes,26,opt,name=card,proto3" json:"card,omitempty"`
+	// True if the wallet is open, is below its lowest alert threshold, and has alerted for that threshold or for a refusal
+	// since its last grant. An automatic top-up should buy credits now.
+	TopUpDue      bool `protobuf:"varint,27,opt,name=top_up_due,json=topUpDue,proto3" json:"top_up_due,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -696,6 +758,13 @@ func (x *Wallet) GetCard() *WalletCard {
 		return x.Card
 	}
 	return nil
+}
+
+func (x *Wallet) GetTopUpDue() bool {
+	if x != nil {
+		return x.TopUpDue
+	}
+	return false
 }
 
 // WalletCard names a gift card by its code.
@@ -5293,6 +5362,13 @@ type SettleRequest struct {
 	// The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens add up over
 	// its settlements, each of which counts for its own model.
 	Usage *ModelUsage `protobuf:"bytes,7,opt,name=usage,proto3" json:"usage,omitempty"`
+	// If set, amount_minor and usage are the charge's totals so far. Totals may be repeated, and may arrive in any order.
+	// They exclude partial and operation_id.
+	Stage ChargeStage `protobuf:"varint,8,opt,name=stage,proto3,enum=coffer.v1.ChargeStage" json:"stage,omitempty"`
+	// With a stage and a wallet, lets the total open the charge if nothing was held. Must match the wallet's currency.
+	Currency string `protobuf:"bytes,9,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The attributes of a charge that the total opens; see HoldRequest.attributes. An existing charge keeps its own.
+	Attributes map[string]string `protobuf:"bytes,10,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -5374,6 +5450,27 @@ func (x *SettleRequest) GetOperationId() string {
 func (x *SettleRequest) GetUsage() *ModelUsage {
 	if x != nil {
 		return x.Usage
+	}
+	return nil
+}
+
+func (x *SettleRequest) GetStage() ChargeStage {
+	if x != nil {
+		return x.Stage
+	}
+	return ChargeStage_CHARGE_STAGE_UNSPECIFIED
+}
+
+func (x *SettleRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *SettleRequest) GetAttributes() map[string]string {
+	if x != nil {
+		return x.Attributes
 	}
 	return nil
 }
@@ -5574,7 +5671,13 @@ type Job struct {
 	Receipts      []*Receipt             `protobuf:"bytes,12,rep,name=receipts,proto3" json:"receipts,omitempty"`
 	// True if the hold is past its expire_time and is about to be expired. A settlement that arrives before then is still
 	// accepted.
-	Overdue       bool `protobuf:"varint,13,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	Overdue bool `protobuf:"varint,13,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	// The stage of the total that stands, if the charge has one.
+	Stage ChargeStage `protobuf:"varint,14,opt,name=stage,proto3,enum=coffer.v1.ChargeStage" json:"stage,omitempty"`
+	// The running total that is billed if the hold expires.
+	RunningMinor int64 `protobuf:"varint,15,opt,name=running_minor,json=runningMinor,proto3" json:"running_minor,omitempty"`
+	// The part of the cost that did not fit the wallet. Repeating the total, or Reclaim, collects it.
+	UnpaidMinor   int64 `protobuf:"varint,16,opt,name=unpaid_minor,json=unpaidMinor,proto3" json:"unpaid_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5700,6 +5803,27 @@ func (x *Job) GetOverdue() bool {
 	return false
 }
 
+func (x *Job) GetStage() ChargeStage {
+	if x != nil {
+		return x.Stage
+	}
+	return ChargeStage_CHARGE_STAGE_UNSPECIFIED
+}
+
+func (x *Job) GetRunningMinor() int64 {
+	if x != nil {
+		return x.RunningMinor
+	}
+	return 0
+}
+
+func (x *Job) GetUnpaidMinor() int64 {
+	if x != nil {
+		return x.UnpaidMinor
+	}
+	return 0
+}
+
 type GetJobRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	JobId         string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
@@ -5819,7 +5943,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x11_settle_into_debt\"9\n" +
 	"\fWalletAlerts\x12)\n" +
 	"\vbelow_minor\x18\x01 \x03(\x03B\b\xbaH\x05\x92\x01\x02\x10\x03R\n" +
-	"belowMinor\"\xbd\b\n" +
+	"belowMinor\"\xdb\b\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12,\n" +
@@ -5855,7 +5979,9 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x05packs\x18\x17 \x03(\v2\x15.coffer.v1.WalletPackR\x05packs\x120\n" +
 	"\x14expiring_total_minor\x18\x18 \x01(\x03R\x12expiringTotalMinor\x12;\n" +
 	"\favailability\x18\x19 \x01(\x0e2\x17.coffer.v1.AvailabilityR\favailability\x12)\n" +
-	"\x04card\x18\x1a \x01(\v2\x15.coffer.v1.WalletCardR\x04card\"b\n" +
+	"\x04card\x18\x1a \x01(\v2\x15.coffer.v1.WalletCardR\x04card\x12\x1c\n" +
+	"\n" +
+	"top_up_due\x18\x1b \x01(\bR\btopUpDue\"b\n" +
 	"\n" +
 	"WalletCard\x12\x17\n" +
 	"\acode_id\x18\x01 \x01(\tR\x06codeId\x12\x1f\n" +
@@ -6352,7 +6478,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"<\n" +
 	"\fHoldResponse\x12,\n" +
-	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xd5\x02\n" +
+	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xc5\x04\n" +
 	"\rSettleRequest\x12!\n" +
 	"\x06job_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05jobId\x12\x18\n" +
@@ -6361,8 +6487,17 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12\x18\n" +
 	"\apartial\x18\x05 \x01(\bR\apartial\x12+\n" +
 	"\foperation_id\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\voperationId\x12+\n" +
-	"\x05usage\x18\a \x01(\v2\x15.coffer.v1.ModelUsageR\x05usage\x12/\n" +
-	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationIdB\x0f\n" +
+	"\x05usage\x18\a \x01(\v2\x15.coffer.v1.ModelUsageR\x05usage\x126\n" +
+	"\x05stage\x18\b \x01(\x0e2\x16.coffer.v1.ChargeStageB\b\xbaH\x05\x82\x01\x02\x10\x01R\x05stage\x12#\n" +
+	"\bcurrency\x18\t \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\x12R\n" +
+	"\n" +
+	"attributes\x18\n" +
+	" \x03(\v2(.coffer.v1.SettleRequest.AttributesEntryB\b\xbaH\x05\x9a\x01\x02\x10\bR\n" +
+	"attributes\x12/\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
+	"\x0fAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x0f\n" +
 	"\r_amount_minor\">\n" +
 	"\x0eSettleResponse\x12,\n" +
 	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xd1\x01\n" +
@@ -6374,7 +6509,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\foperation_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\voperationId\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\"C\n" +
 	"\x13ReleaseHoldResponse\x12,\n" +
-	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xe7\x03\n" +
+	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xdd\x04\n" +
 	"\x03Job\x12\x15\n" +
 	"\x06job_id\x18\x01 \x01(\tR\x05jobId\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x16\n" +
@@ -6392,7 +6527,10 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\vexpire_time\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"expireTime\x12.\n" +
 	"\breceipts\x18\f \x03(\v2\x12.coffer.v1.ReceiptR\breceipts\x12\x18\n" +
-	"\aoverdue\x18\r \x01(\bR\aoverdue\"2\n" +
+	"\aoverdue\x18\r \x01(\bR\aoverdue\x12,\n" +
+	"\x05stage\x18\x0e \x01(\x0e2\x16.coffer.v1.ChargeStageR\x05stage\x12#\n" +
+	"\rrunning_minor\x18\x0f \x01(\x03R\frunningMinor\x12!\n" +
+	"\funpaid_minor\x18\x10 \x01(\x03R\vunpaidMinor\"2\n" +
 	"\rGetJobRequest\x12!\n" +
 	"\x06job_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05jobId\"r\n" +
@@ -6423,7 +6561,12 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x1eSTATEMENT_ROW_KIND_VOID_UNDONE\x10\f\x12!\n" +
 	"\x1dSTATEMENT_ROW_KIND_WITHDRAWAL\x10\r\x12\x1d\n" +
 	"\x19STATEMENT_ROW_KIND_IMPORT\x10\x0e\x12\x1e\n" +
-	"\x1aSTATEMENT_ROW_KIND_OVERAGE\x10\x0f*\x89\x02\n" +
+	"\x1aSTATEMENT_ROW_KIND_OVERAGE\x10\x0f*u\n" +
+	"\vChargeStage\x12\x1c\n" +
+	"\x18CHARGE_STAGE_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14CHARGE_STAGE_RUNNING\x10\x01\x12\x16\n" +
+	"\x12CHARGE_STAGE_ENDED\x10\x02\x12\x16\n" +
+	"\x12CHARGE_STAGE_FINAL\x10\x03*\x89\x02\n" +
 	"\bJobState\x12\x19\n" +
 	"\x15JOB_STATE_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eJOB_STATE_NONE\x10\x01\x12\x12\n" +
@@ -6476,243 +6619,248 @@ func file_coffer_v1_credit_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_credit_proto_rawDescData
 }
 
-var file_coffer_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
+var file_coffer_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_coffer_v1_credit_proto_goTypes = []any{
 	(PlanPeriod)(0),                      // 0: coffer.v1.PlanPeriod
 	(StatementRowKind)(0),                // 1: coffer.v1.StatementRowKind
-	(JobState)(0),                        // 2: coffer.v1.JobState
-	(*WalletPolicy)(nil),                 // 3: coffer.v1.WalletPolicy
-	(*WalletAlerts)(nil),                 // 4: coffer.v1.WalletAlerts
-	(*Wallet)(nil),                       // 5: coffer.v1.Wallet
-	(*WalletCard)(nil),                   // 6: coffer.v1.WalletCard
-	(*WalletPack)(nil),                   // 7: coffer.v1.WalletPack
-	(*WalletPlan)(nil),                   // 8: coffer.v1.WalletPlan
-	(*ScheduledGrant)(nil),               // 9: coffer.v1.ScheduledGrant
-	(*WalletGrant)(nil),                  // 10: coffer.v1.WalletGrant
-	(*CreateWalletRequest)(nil),          // 11: coffer.v1.CreateWalletRequest
-	(*CreateWalletResponse)(nil),         // 12: coffer.v1.CreateWalletResponse
-	(*GrantRequest)(nil),                 // 13: coffer.v1.GrantRequest
-	(*GrantResponse)(nil),                // 14: coffer.v1.GrantResponse
-	(*VoidGrantRequest)(nil),             // 15: coffer.v1.VoidGrantRequest
-	(*VoidGrantResponse)(nil),            // 16: coffer.v1.VoidGrantResponse
-	(*UndoVoidRequest)(nil),              // 17: coffer.v1.UndoVoidRequest
-	(*UndoVoidResponse)(nil),             // 18: coffer.v1.UndoVoidResponse
-	(*UpdateGrantRequest)(nil),           // 19: coffer.v1.UpdateGrantRequest
-	(*UpdateGrantResponse)(nil),          // 20: coffer.v1.UpdateGrantResponse
-	(*SetPlanRequest)(nil),               // 21: coffer.v1.SetPlanRequest
-	(*SetPlanResponse)(nil),              // 22: coffer.v1.SetPlanResponse
-	(*EndPlanRequest)(nil),               // 23: coffer.v1.EndPlanRequest
-	(*EndPlanResponse)(nil),              // 24: coffer.v1.EndPlanResponse
-	(*UpdateWalletRequest)(nil),          // 25: coffer.v1.UpdateWalletRequest
-	(*UpdateWalletResponse)(nil),         // 26: coffer.v1.UpdateWalletResponse
-	(*MergeWalletsRequest)(nil),          // 27: coffer.v1.MergeWalletsRequest
-	(*MergeWalletsResponse)(nil),         // 28: coffer.v1.MergeWalletsResponse
-	(*TransferCreditsRequest)(nil),       // 29: coffer.v1.TransferCreditsRequest
-	(*TransferCreditsResponse)(nil),      // 30: coffer.v1.TransferCreditsResponse
-	(*RedeemCodeRequest)(nil),            // 31: coffer.v1.RedeemCodeRequest
-	(*RedeemCodeResponse)(nil),           // 32: coffer.v1.RedeemCodeResponse
-	(*SellGiftCardRequest)(nil),          // 33: coffer.v1.SellGiftCardRequest
-	(*SellGiftCardResponse)(nil),         // 34: coffer.v1.SellGiftCardResponse
-	(*ExtendGiftCardRequest)(nil),        // 35: coffer.v1.ExtendGiftCardRequest
-	(*ExtendGiftCardResponse)(nil),       // 36: coffer.v1.ExtendGiftCardResponse
-	(*ReplaceGiftCardRequest)(nil),       // 37: coffer.v1.ReplaceGiftCardRequest
-	(*ReplaceGiftCardResponse)(nil),      // 38: coffer.v1.ReplaceGiftCardResponse
-	(*GetWalletRequest)(nil),             // 39: coffer.v1.GetWalletRequest
-	(*GetWalletResponse)(nil),            // 40: coffer.v1.GetWalletResponse
-	(*WalletLifetime)(nil),               // 41: coffer.v1.WalletLifetime
-	(*ListWalletsRequest)(nil),           // 42: coffer.v1.ListWalletsRequest
-	(*ListWalletsResponse)(nil),          // 43: coffer.v1.ListWalletsResponse
-	(*StatementRequest)(nil),             // 44: coffer.v1.StatementRequest
-	(*StatementResponse)(nil),            // 45: coffer.v1.StatementResponse
-	(*StatementDay)(nil),                 // 46: coffer.v1.StatementDay
-	(*StatementTotal)(nil),               // 47: coffer.v1.StatementTotal
-	(*StatementRow)(nil),                 // 48: coffer.v1.StatementRow
-	(*ChargeRequest)(nil),                // 49: coffer.v1.ChargeRequest
-	(*ChargeResponse)(nil),               // 50: coffer.v1.ChargeResponse
-	(*RefundRequest)(nil),                // 51: coffer.v1.RefundRequest
-	(*RefundResponse)(nil),               // 52: coffer.v1.RefundResponse
-	(*CreditServiceReclaimRequest)(nil),  // 53: coffer.v1.CreditServiceReclaimRequest
-	(*CreditServiceReclaimResponse)(nil), // 54: coffer.v1.CreditServiceReclaimResponse
-	(*HoldRequest)(nil),                  // 55: coffer.v1.HoldRequest
-	(*HoldResponse)(nil),                 // 56: coffer.v1.HoldResponse
-	(*SettleRequest)(nil),                // 57: coffer.v1.SettleRequest
-	(*SettleResponse)(nil),               // 58: coffer.v1.SettleResponse
-	(*ReleaseHoldRequest)(nil),           // 59: coffer.v1.ReleaseHoldRequest
-	(*ReleaseHoldResponse)(nil),          // 60: coffer.v1.ReleaseHoldResponse
-	(*Job)(nil),                          // 61: coffer.v1.Job
-	(*GetJobRequest)(nil),                // 62: coffer.v1.GetJobRequest
-	(*GetJobResponse)(nil),               // 63: coffer.v1.GetJobResponse
-	nil,                                  // 64: coffer.v1.GrantRequest.AttributesEntry
-	nil,                                  // 65: coffer.v1.RedeemCodeRequest.AttributesEntry
-	nil,                                  // 66: coffer.v1.StatementRequest.WhereEntry
-	nil,                                  // 67: coffer.v1.StatementRow.AttributesEntry
-	nil,                                  // 68: coffer.v1.ChargeRequest.AttributesEntry
-	nil,                                  // 69: coffer.v1.HoldRequest.AttributesEntry
-	(*OverCommit)(nil),                   // 70: coffer.v1.OverCommit
-	(LateCommit)(0),                      // 71: coffer.v1.LateCommit
-	(*durationpb.Duration)(nil),          // 72: google.protobuf.Duration
-	(BudgetState)(0),                     // 73: coffer.v1.BudgetState
-	(*timestamppb.Timestamp)(nil),        // 74: google.protobuf.Timestamp
-	(Availability)(0),                    // 75: coffer.v1.Availability
-	(*BudgetLimits)(nil),                 // 76: coffer.v1.BudgetLimits
-	(*ModelUsage)(nil),                   // 77: coffer.v1.ModelUsage
-	(EntryType)(0),                       // 78: coffer.v1.EntryType
-	(*GrantShare)(nil),                   // 79: coffer.v1.GrantShare
-	(*Outcome)(nil),                      // 80: coffer.v1.Outcome
-	(*Receipt)(nil),                      // 81: coffer.v1.Receipt
-	(*TimelineEvent)(nil),                // 82: coffer.v1.TimelineEvent
+	(ChargeStage)(0),                     // 2: coffer.v1.ChargeStage
+	(JobState)(0),                        // 3: coffer.v1.JobState
+	(*WalletPolicy)(nil),                 // 4: coffer.v1.WalletPolicy
+	(*WalletAlerts)(nil),                 // 5: coffer.v1.WalletAlerts
+	(*Wallet)(nil),                       // 6: coffer.v1.Wallet
+	(*WalletCard)(nil),                   // 7: coffer.v1.WalletCard
+	(*WalletPack)(nil),                   // 8: coffer.v1.WalletPack
+	(*WalletPlan)(nil),                   // 9: coffer.v1.WalletPlan
+	(*ScheduledGrant)(nil),               // 10: coffer.v1.ScheduledGrant
+	(*WalletGrant)(nil),                  // 11: coffer.v1.WalletGrant
+	(*CreateWalletRequest)(nil),          // 12: coffer.v1.CreateWalletRequest
+	(*CreateWalletResponse)(nil),         // 13: coffer.v1.CreateWalletResponse
+	(*GrantRequest)(nil),                 // 14: coffer.v1.GrantRequest
+	(*GrantResponse)(nil),                // 15: coffer.v1.GrantResponse
+	(*VoidGrantRequest)(nil),             // 16: coffer.v1.VoidGrantRequest
+	(*VoidGrantResponse)(nil),            // 17: coffer.v1.VoidGrantResponse
+	(*UndoVoidRequest)(nil),              // 18: coffer.v1.UndoVoidRequest
+	(*UndoVoidResponse)(nil),             // 19: coffer.v1.UndoVoidResponse
+	(*UpdateGrantRequest)(nil),           // 20: coffer.v1.UpdateGrantRequest
+	(*UpdateGrantResponse)(nil),          // 21: coffer.v1.UpdateGrantResponse
+	(*SetPlanRequest)(nil),               // 22: coffer.v1.SetPlanRequest
+	(*SetPlanResponse)(nil),              // 23: coffer.v1.SetPlanResponse
+	(*EndPlanRequest)(nil),               // 24: coffer.v1.EndPlanRequest
+	(*EndPlanResponse)(nil),              // 25: coffer.v1.EndPlanResponse
+	(*UpdateWalletRequest)(nil),          // 26: coffer.v1.UpdateWalletRequest
+	(*UpdateWalletResponse)(nil),         // 27: coffer.v1.UpdateWalletResponse
+	(*MergeWalletsRequest)(nil),          // 28: coffer.v1.MergeWalletsRequest
+	(*MergeWalletsResponse)(nil),         // 29: coffer.v1.MergeWalletsResponse
+	(*TransferCreditsRequest)(nil),       // 30: coffer.v1.TransferCreditsRequest
+	(*TransferCreditsResponse)(nil),      // 31: coffer.v1.TransferCreditsResponse
+	(*RedeemCodeRequest)(nil),            // 32: coffer.v1.RedeemCodeRequest
+	(*RedeemCodeResponse)(nil),           // 33: coffer.v1.RedeemCodeResponse
+	(*SellGiftCardRequest)(nil),          // 34: coffer.v1.SellGiftCardRequest
+	(*SellGiftCardResponse)(nil),         // 35: coffer.v1.SellGiftCardResponse
+	(*ExtendGiftCardRequest)(nil),        // 36: coffer.v1.ExtendGiftCardRequest
+	(*ExtendGiftCardResponse)(nil),       // 37: coffer.v1.ExtendGiftCardResponse
+	(*ReplaceGiftCardRequest)(nil),       // 38: coffer.v1.ReplaceGiftCardRequest
+	(*ReplaceGiftCardResponse)(nil),      // 39: coffer.v1.ReplaceGiftCardResponse
+	(*GetWalletRequest)(nil),             // 40: coffer.v1.GetWalletRequest
+	(*GetWalletResponse)(nil),            // 41: coffer.v1.GetWalletResponse
+	(*WalletLifetime)(nil),               // 42: coffer.v1.WalletLifetime
+	(*ListWalletsRequest)(nil),           // 43: coffer.v1.ListWalletsRequest
+	(*ListWalletsResponse)(nil),          // 44: coffer.v1.ListWalletsResponse
+	(*StatementRequest)(nil),             // 45: coffer.v1.StatementRequest
+	(*StatementResponse)(nil),            // 46: coffer.v1.StatementResponse
+	(*StatementDay)(nil),                 // 47: coffer.v1.StatementDay
+	(*StatementTotal)(nil),               // 48: coffer.v1.StatementTotal
+	(*StatementRow)(nil),                 // 49: coffer.v1.StatementRow
+	(*ChargeRequest)(nil),                // 50: coffer.v1.ChargeRequest
+	(*ChargeResponse)(nil),               // 51: coffer.v1.ChargeResponse
+	(*RefundRequest)(nil),                // 52: coffer.v1.RefundRequest
+	(*RefundResponse)(nil),               // 53: coffer.v1.RefundResponse
+	(*CreditServiceReclaimRequest)(nil),  // 54: coffer.v1.CreditServiceReclaimRequest
+	(*CreditServiceReclaimResponse)(nil), // 55: coffer.v1.CreditServiceReclaimResponse
+	(*HoldRequest)(nil),                  // 56: coffer.v1.HoldRequest
+	(*HoldResponse)(nil),                 // 57: coffer.v1.HoldResponse
+	(*SettleRequest)(nil),                // 58: coffer.v1.SettleRequest
+	(*SettleResponse)(nil),               // 59: coffer.v1.SettleResponse
+	(*ReleaseHoldRequest)(nil),           // 60: coffer.v1.ReleaseHoldRequest
+	(*ReleaseHoldResponse)(nil),          // 61: coffer.v1.ReleaseHoldResponse
+	(*Job)(nil),                          // 62: coffer.v1.Job
+	(*GetJobRequest)(nil),                // 63: coffer.v1.GetJobRequest
+	(*GetJobResponse)(nil),               // 64: coffer.v1.GetJobResponse
+	nil,                                  // 65: coffer.v1.GrantRequest.AttributesEntry
+	nil,                                  // 66: coffer.v1.RedeemCodeRequest.AttributesEntry
+	nil,                                  // 67: coffer.v1.StatementRequest.WhereEntry
+	nil,                                  // 68: coffer.v1.StatementRow.AttributesEntry
+	nil,                                  // 69: coffer.v1.ChargeRequest.AttributesEntry
+	nil,                                  // 70: coffer.v1.HoldRequest.AttributesEntry
+	nil,                                  // 71: coffer.v1.SettleRequest.AttributesEntry
+	(*OverCommit)(nil),                   // 72: coffer.v1.OverCommit
+	(LateCommit)(0),                      // 73: coffer.v1.LateCommit
+	(*durationpb.Duration)(nil),          // 74: google.protobuf.Duration
+	(BudgetState)(0),                     // 75: coffer.v1.BudgetState
+	(*timestamppb.Timestamp)(nil),        // 76: google.protobuf.Timestamp
+	(Availability)(0),                    // 77: coffer.v1.Availability
+	(*BudgetLimits)(nil),                 // 78: coffer.v1.BudgetLimits
+	(*ModelUsage)(nil),                   // 79: coffer.v1.ModelUsage
+	(EntryType)(0),                       // 80: coffer.v1.EntryType
+	(*GrantShare)(nil),                   // 81: coffer.v1.GrantShare
+	(*Outcome)(nil),                      // 82: coffer.v1.Outcome
+	(*Receipt)(nil),                      // 83: coffer.v1.Receipt
+	(*TimelineEvent)(nil),                // 84: coffer.v1.TimelineEvent
 }
 var file_coffer_v1_credit_proto_depIdxs = []int32{
-	70,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	71,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
-	72,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
-	72,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
-	73,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
-	3,   // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
-	74,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
-	10,  // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
-	8,   // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
-	9,   // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
-	74,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
-	7,   // 11: coffer.v1.Wallet.packs:type_name -> coffer.v1.WalletPack
-	75,  // 12: coffer.v1.Wallet.availability:type_name -> coffer.v1.Availability
-	6,   // 13: coffer.v1.Wallet.card:type_name -> coffer.v1.WalletCard
-	74,  // 14: coffer.v1.WalletPack.start_time:type_name -> google.protobuf.Timestamp
+	72,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
+	73,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
+	74,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	74,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
+	75,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
+	4,   // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
+	76,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
+	11,  // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
+	9,   // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
+	10,  // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
+	76,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
+	8,   // 11: coffer.v1.Wallet.packs:type_name -> coffer.v1.WalletPack
+	77,  // 12: coffer.v1.Wallet.availability:type_name -> coffer.v1.Availability
+	7,   // 13: coffer.v1.Wallet.card:type_name -> coffer.v1.WalletCard
+	76,  // 14: coffer.v1.WalletPack.start_time:type_name -> google.protobuf.Timestamp
 	0,   // 15: coffer.v1.WalletPlan.period:type_name -> coffer.v1.PlanPeriod
-	74,  // 16: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
-	74,  // 17: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
-	74,  // 18: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
-	74,  // 19: coffer.v1.WalletPlan.short_period_end_time:type_name -> google.protobuf.Timestamp
-	74,  // 20: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
-	74,  // 21: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
-	74,  // 22: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
-	3,   // 23: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
-	5,   // 24: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	72,  // 25: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
-	74,  // 26: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
-	74,  // 27: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	72,  // 28: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
-	64,  // 29: coffer.v1.GrantRequest.attributes:type_name -> coffer.v1.GrantRequest.AttributesEntry
-	5,   // 30: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 31: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 32: coffer.v1.UndoVoidResponse.wallet:type_name -> coffer.v1.Wallet
-	74,  // 33: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	5,   // 34: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	76,  // 16: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
+	76,  // 17: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
+	76,  // 18: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
+	76,  // 19: coffer.v1.WalletPlan.short_period_end_time:type_name -> google.protobuf.Timestamp
+	76,  // 20: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
+	76,  // 21: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
+	76,  // 22: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
+	4,   // 23: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
+	6,   // 24: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	74,  // 25: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
+	76,  // 26: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
+	76,  // 27: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	74,  // 28: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
+	65,  // 29: coffer.v1.GrantRequest.attributes:type_name -> coffer.v1.GrantRequest.AttributesEntry
+	6,   // 30: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 31: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 32: coffer.v1.UndoVoidResponse.wallet:type_name -> coffer.v1.Wallet
+	76,  // 33: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	6,   // 34: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
 	0,   // 35: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
-	74,  // 36: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
-	74,  // 37: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
-	5,   // 38: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 39: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	70,  // 40: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
-	71,  // 41: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
-	72,  // 42: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
-	72,  // 43: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
-	76,  // 44: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
-	4,   // 45: coffer.v1.UpdateWalletRequest.more_alerts:type_name -> coffer.v1.WalletAlerts
-	5,   // 46: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 47: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 48: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
-	65,  // 49: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
-	74,  // 50: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
-	72,  // 51: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
-	72,  // 52: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
-	5,   // 53: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
-	74,  // 54: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	72,  // 55: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
-	72,  // 56: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
-	5,   // 57: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	74,  // 58: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	5,   // 59: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 60: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 61: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	41,  // 62: coffer.v1.GetWalletResponse.lifetime:type_name -> coffer.v1.WalletLifetime
-	5,   // 63: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
-	74,  // 64: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
-	74,  // 65: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	66,  // 66: coffer.v1.StatementRequest.where:type_name -> coffer.v1.StatementRequest.WhereEntry
-	74,  // 67: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
-	74,  // 68: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	48,  // 69: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
-	47,  // 70: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
-	46,  // 71: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
-	77,  // 72: coffer.v1.StatementTotal.usage:type_name -> coffer.v1.ModelUsage
-	74,  // 73: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
-	78,  // 74: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
-	79,  // 75: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
-	67,  // 76: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
+	76,  // 36: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
+	76,  // 37: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
+	6,   // 38: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 39: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	72,  // 40: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
+	73,  // 41: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
+	74,  // 42: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
+	74,  // 43: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
+	78,  // 44: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
+	5,   // 45: coffer.v1.UpdateWalletRequest.more_alerts:type_name -> coffer.v1.WalletAlerts
+	6,   // 46: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 47: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 48: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
+	66,  // 49: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
+	76,  // 50: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
+	74,  // 51: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
+	74,  // 52: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
+	6,   // 53: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
+	76,  // 54: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	74,  // 55: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
+	74,  // 56: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
+	6,   // 57: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	76,  // 58: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	6,   // 59: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 60: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 61: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	42,  // 62: coffer.v1.GetWalletResponse.lifetime:type_name -> coffer.v1.WalletLifetime
+	6,   // 63: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
+	76,  // 64: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
+	76,  // 65: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	67,  // 66: coffer.v1.StatementRequest.where:type_name -> coffer.v1.StatementRequest.WhereEntry
+	76,  // 67: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
+	76,  // 68: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	49,  // 69: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
+	48,  // 70: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
+	47,  // 71: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
+	79,  // 72: coffer.v1.StatementTotal.usage:type_name -> coffer.v1.ModelUsage
+	76,  // 73: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
+	80,  // 74: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
+	81,  // 75: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
+	68,  // 76: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
 	1,   // 77: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
-	77,  // 78: coffer.v1.StatementRow.usage:type_name -> coffer.v1.ModelUsage
-	68,  // 79: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
-	77,  // 80: coffer.v1.ChargeRequest.usage:type_name -> coffer.v1.ModelUsage
-	80,  // 81: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
-	80,  // 82: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
-	80,  // 83: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	72,  // 84: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
-	69,  // 85: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
-	80,  // 86: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
-	77,  // 87: coffer.v1.SettleRequest.usage:type_name -> coffer.v1.ModelUsage
-	80,  // 88: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
-	80,  // 89: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
-	2,   // 90: coffer.v1.Job.state:type_name -> coffer.v1.JobState
-	74,  // 91: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
-	74,  // 92: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
-	81,  // 93: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
-	61,  // 94: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
-	82,  // 95: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	11,  // 96: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
-	13,  // 97: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
-	15,  // 98: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
-	17,  // 99: coffer.v1.CreditService.UndoVoid:input_type -> coffer.v1.UndoVoidRequest
-	19,  // 100: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
-	21,  // 101: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
-	23,  // 102: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
-	25,  // 103: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
-	27,  // 104: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
-	29,  // 105: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
-	31,  // 106: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
-	33,  // 107: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
-	35,  // 108: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
-	37,  // 109: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
-	39,  // 110: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
-	42,  // 111: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
-	44,  // 112: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
-	49,  // 113: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
-	51,  // 114: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
-	53,  // 115: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
-	55,  // 116: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
-	57,  // 117: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
-	59,  // 118: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
-	62,  // 119: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
-	12,  // 120: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
-	14,  // 121: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
-	16,  // 122: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
-	18,  // 123: coffer.v1.CreditService.UndoVoid:output_type -> coffer.v1.UndoVoidResponse
-	20,  // 124: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
-	22,  // 125: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
-	24,  // 126: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
-	26,  // 127: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
-	28,  // 128: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
-	30,  // 129: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
-	32,  // 130: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
-	34,  // 131: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
-	36,  // 132: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
-	38,  // 133: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
-	40,  // 134: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
-	43,  // 135: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
-	45,  // 136: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
-	50,  // 137: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
-	52,  // 138: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
-	54,  // 139: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
-	56,  // 140: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
-	58,  // 141: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
-	60,  // 142: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
-	63,  // 143: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
-	120, // [120:144] is the sub-list for method output_type
-	96,  // [96:120] is the sub-list for method input_type
-	96,  // [96:96] is the sub-list for extension type_name
-	96,  // [96:96] is the sub-list for extension extendee
-	0,   // [0:96] is the sub-list for field type_name
+	79,  // 78: coffer.v1.StatementRow.usage:type_name -> coffer.v1.ModelUsage
+	69,  // 79: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
+	79,  // 80: coffer.v1.ChargeRequest.usage:type_name -> coffer.v1.ModelUsage
+	82,  // 81: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
+	82,  // 82: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
+	82,  // 83: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	74,  // 84: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
+	70,  // 85: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
+	82,  // 86: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
+	79,  // 87: coffer.v1.SettleRequest.usage:type_name -> coffer.v1.ModelUsage
+	2,   // 88: coffer.v1.SettleRequest.stage:type_name -> coffer.v1.ChargeStage
+	71,  // 89: coffer.v1.SettleRequest.attributes:type_name -> coffer.v1.SettleRequest.AttributesEntry
+	82,  // 90: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
+	82,  // 91: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
+	3,   // 92: coffer.v1.Job.state:type_name -> coffer.v1.JobState
+	76,  // 93: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
+	76,  // 94: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
+	83,  // 95: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
+	2,   // 96: coffer.v1.Job.stage:type_name -> coffer.v1.ChargeStage
+	62,  // 97: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
+	84,  // 98: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	12,  // 99: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
+	14,  // 100: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
+	16,  // 101: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
+	18,  // 102: coffer.v1.CreditService.UndoVoid:input_type -> coffer.v1.UndoVoidRequest
+	20,  // 103: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
+	22,  // 104: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
+	24,  // 105: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
+	26,  // 106: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
+	28,  // 107: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
+	30,  // 108: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
+	32,  // 109: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
+	34,  // 110: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
+	36,  // 111: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
+	38,  // 112: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
+	40,  // 113: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
+	43,  // 114: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
+	45,  // 115: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
+	50,  // 116: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
+	52,  // 117: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
+	54,  // 118: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
+	56,  // 119: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
+	58,  // 120: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
+	60,  // 121: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
+	63,  // 122: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
+	13,  // 123: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
+	15,  // 124: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
+	17,  // 125: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
+	19,  // 126: coffer.v1.CreditService.UndoVoid:output_type -> coffer.v1.UndoVoidResponse
+	21,  // 127: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
+	23,  // 128: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
+	25,  // 129: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
+	27,  // 130: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
+	29,  // 131: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
+	31,  // 132: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
+	33,  // 133: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
+	35,  // 134: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
+	37,  // 135: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
+	39,  // 136: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
+	41,  // 137: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
+	44,  // 138: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
+	46,  // 139: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
+	51,  // 140: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
+	53,  // 141: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
+	55,  // 142: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
+	57,  // 143: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
+	59,  // 144: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
+	61,  // 145: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
+	64,  // 146: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
+	123, // [123:147] is the sub-list for method output_type
+	99,  // [99:123] is the sub-list for method input_type
+	99,  // [99:99] is the sub-list for extension type_name
+	99,  // [99:99] is the sub-list for extension extendee
+	0,   // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_credit_proto_init() }
@@ -6737,8 +6885,8 @@ func file_coffer_v1_credit_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_credit_proto_rawDesc), len(file_coffer_v1_credit_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   67,
+			NumEnums:      4,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -826,7 +826,10 @@ type Outcome struct {
 	// Set if the command has moved nothing, because the order or charge is in this other region. Send the call there.
 	Region string `protobuf:"bytes,18,opt,name=region,proto3" json:"region,omitempty"`
 	// Set if the usage of a charge or settlement was not recorded as you have stated it. The cost is billed regardless.
-	Warning       *string `protobuf:"bytes,19,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
+	Warning *string `protobuf:"bytes,19,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
+	// The part of a charge's total that did not fit the wallet. It has an UNPAID_WORK case. Repeating the total, or Reclaim,
+	// collects it.
+	UnpaidMinor   int64 `protobuf:"varint,20,opt,name=unpaid_minor,json=unpaidMinor,proto3" json:"unpaid_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -992,6 +995,13 @@ func (x *Outcome) GetWarning() string {
 		return *x.Warning
 	}
 	return ""
+}
+
+func (x *Outcome) GetUnpaidMinor() int64 {
+	if x != nil {
+		return x.UnpaidMinor
+	}
+	return 0
 }
 
 // ModelUsage is what a call to a model has used. Coffer adds the tokens up, and prices nothing. Each count is from 0 to
@@ -2598,7 +2608,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x0favailable_minor\x18\x02 \x01(\x03R\x0eavailableMinor\x12%\n" +
 	"\x0ereserved_minor\x18\x03 \x01(\x03R\rreservedMinor\x12'\n" +
 	"\x0fcommitted_minor\x18\x04 \x01(\x03R\x0ecommittedMinor\x12%\n" +
-	"\x0ereversed_minor\x18\x05 \x01(\x03R\rreversedMinor\"\x90\x05\n" +
+	"\x0ereversed_minor\x18\x05 \x01(\x03R\rreversedMinor\"\xb3\x05\n" +
 	"\aOutcome\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1f\n" +
 	"\vbenefit_key\x18\x02 \x01(\tR\n" +
@@ -2622,7 +2632,8 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\askipped\x18\x10 \x01(\bR\askipped\x12#\n" +
 	"\rexpired_minor\x18\x11 \x01(\x03R\fexpiredMinor\x12\x16\n" +
 	"\x06region\x18\x12 \x01(\tR\x06region\x12\x1d\n" +
-	"\awarning\x18\x13 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
+	"\awarning\x18\x13 \x01(\tH\x00R\awarning\x88\x01\x01\x12!\n" +
+	"\funpaid_minor\x18\x14 \x01(\x03R\vunpaidMinorB\n" +
 	"\n" +
 	"\b_warning\"\xe5\x01\n" +
 	"\n" +

@@ -1011,6 +1011,9 @@ class Wallet(TypedDict):
     availability: Availability
     #: The current code, if the wallet is a gift card. Only GetWallet and ListWallets set it.
     card: NotRequired[WalletCard]
+    #: True if the wallet is open, is below its lowest alert threshold, and has alerted for that threshold or for a
+    #: refusal since its last grant. An automatic top-up should buy credits now.
+    top_up_due: bool
 
 
 class CreateWalletResponse(TypedDict):
@@ -1372,6 +1375,9 @@ class Outcome(TypedDict):
     #: Set if the usage of a charge or settlement was not recorded as you have stated it. The cost is billed
     #: regardless.
     warning: NotRequired[str]
+    #: The part of a charge's total that did not fit the wallet. It has an UNPAID_WORK case. Repeating the total, or
+    #: Reclaim, collects it.
+    unpaid_minor: int
 
 
 class ChargeResponse(TypedDict):
@@ -1393,6 +1399,21 @@ class CreditServiceReclaimResponse(TypedDict):
 class HoldResponse(TypedDict):
     #: The charge after this call. Its order_id is the job_id, and its budget is the wallet.
     outcome: NotRequired[Outcome]
+
+
+#: ChargeStage says how far the work was when its total was taken. The total of the highest stage stands, whichever
+#: arrives last.
+ChargeStage = Literal[
+    # A plain settlement, whose amount is not a total.
+    "CHARGE_STAGE_UNSPECIFIED",
+    # A count during the work. It keeps the hold alive, and is billed only if the hold expires. The highest stands.
+    "CHARGE_STAGE_RUNNING",
+    # The count when the work stopped. It ends the hold. The highest stands.
+    "CHARGE_STAGE_ENDED",
+    # The true cost. The latest stands, but repeating an earlier amount and usage is a replay. An amount of 0
+    # reports a failure, and yields to any other final total.
+    "CHARGE_STAGE_FINAL",
+]
 
 
 class SettleResponse(TypedDict):
@@ -1501,6 +1522,12 @@ class Job(TypedDict):
     #: True if the hold is past its expire_time and is about to be expired. A settlement that arrives before then is
     #: still accepted.
     overdue: bool
+    #: The stage of the total that stands, if the charge has one.
+    stage: ChargeStage
+    #: The running total that is billed if the hold expires.
+    running_minor: int
+    #: The part of the cost that did not fit the wallet. Repeating the total, or Reclaim, collects it.
+    unpaid_minor: int
 
 
 class Entry(TypedDict):
@@ -3235,6 +3262,15 @@ class SettleRequest(TypedDict, total=False):
     #: The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens
     #: add up over its settlements, each of which counts for its own model.
     usage: ModelUsage
+    #: If set, amount_minor and usage are the charge's totals so far. Totals may be repeated, and may arrive in any
+    #: order. They exclude partial and operation_id.
+    stage: ChargeStage
+    #: With a stage and a wallet, lets the total open the charge if nothing was held. Must match the wallet's
+    #: currency.
+    currency: str
+    #: The attributes of a charge that the total opens; see HoldRequest.attributes. An existing charge keeps its
+    #: own.
+    attributes: Dict[str, str]
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 

@@ -1666,6 +1666,9 @@ class CreditService(Service):
         partial: bool | None = None,
         operation_id: str | None = None,
         usage: messages.ModelUsage | None = None,
+        stage: messages.ChargeStage | None = None,
+        currency: str | None = None,
+        attributes: Dict[str, str] | None = None,
         correlation_id: str | None = None,
     ) -> messages.SettleResponse:
         """Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until
@@ -1696,6 +1699,15 @@ class CreditService(Service):
         usage: The model and its tokens, for statements and exports. The usage of the first request stands. A job's
         tokens add up over its settlements, each of which counts for its own model.
 
+        stage: If set, amount_minor and usage are the charge's totals so far. Totals may be repeated, and may arrive
+        in any order. They exclude partial and operation_id.
+
+        currency: With a stage and a wallet, lets the total open the charge if nothing was held. Must match the
+        wallet's currency.
+
+        attributes: The attributes of a charge that the total opens; see HoldRequest.attributes. An existing charge
+        keeps its own.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("CreditService/Settle", messages.SettleResponse, {
@@ -1706,6 +1718,9 @@ class CreditService(Service):
             "partial": partial,
             "operation_id": operation_id,
             "usage": usage,
+            "stage": stage,
+            "currency": currency,
+            "attributes": attributes,
             "correlation_id": correlation_id,
         })
 
