@@ -31,7 +31,7 @@ func (v *visit) confirmCreateKey() (*confirmation, error) {
 		field{Name: "id", Label: "Name", Hint: "Lowercase letters, digits and hyphens", Max: 48},
 		field{
 			Name: "roles", Label: "Roles", Hint: "Separated by commas",
-			Suggestions: []string{"checkout", "marketing", "support", "finance", "service", "limiter", "auditor"},
+			Suggestions: []string{"checkout", "gateway", "marketing", "support", "finance", "service", "limiter", "auditor"},
 		},
 		field{Name: "budgets", Label: "Only these campaigns", Hint: "Separated by commas. A restricted key cannot place orders", Optional: true},
 		field{Name: "funders", Label: "Only these funders", Hint: "Separated by commas", Optional: true},

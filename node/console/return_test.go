@@ -127,7 +127,7 @@ func TestOnlyRolesThatGrantGiveStoreCredit(t *testing.T) {
 		`ReservationService/RefundOrder {"order_id":"o","refund_id":"r","everything":true}`)
 
 	var granting []string
-	for role := range strings.FieldsSeq("auditor checkout finance limiter marketing monitor operator proposer service support") {
+	for role := range strings.FieldsSeq("auditor checkout finance gateway limiter marketing monitor operator proposer service support") {
 		name := "as-" + role
 		o.key(o.at, &cofferv1.CreateKeyRequest{Name: name, Roles: []string{role}})
 

@@ -11,6 +11,7 @@ const (
 	proposerRole  = access.Proposer
 	auditorRole   = access.Auditor
 	checkoutRole  = access.Checkout
+	gatewayRole   = access.Gateway
 	marketingRole = access.Marketing
 	supportRole   = access.Support
 	financeRole   = access.Finance
@@ -18,7 +19,7 @@ const (
 
 	operatorOnly = access.Roles(0) // empty, because operators are always permitted
 	// jobRoles have only the calls that their work needs.
-	jobRoles = checkoutRole | limiterRole | marketingRole | supportRole | financeRole
+	jobRoles = checkoutRole | gatewayRole | limiterRole | marketingRole | supportRole | financeRole
 
 	// codeReaders see the whole text of the codes that they may read.
 	codeReaders = marketingRole

@@ -118,7 +118,7 @@ func TestFaults(t *testing.T) {
 		"tokens:\n  - id: a\n":           {"line 2: the token has no tenant", "line 2: the token has no roles", "line 2: the token has no sha256"},
 		"tokens:\n  - {id: A b, tenant: \"\", roles: [boss, service, service], sha256: 12, not_after: soon, comment: [x], person: a/b, role: x, id: y}\n": {
 			`id is "A b" (allowed: 1 to 64 lowercase letters, digits and hyphens)`, `tenant is "" (allowed: 1 to 128 bytes`,
-			`role is "boss" (allowed: service, operator, auditor, monitor, approver, proposer, region, checkout, marketing, support, finance, limiter, resender)`, "role service appears twice", "sha256 has 2 characters (allowed: 64 hexadecimal digits", `person is "a/b" (allowed: 1 to 128 bytes`,
+			`role is "boss" (allowed: service, operator, auditor, monitor, approver, proposer, region, checkout, marketing, support, finance, limiter, resender, gateway)`, "role service appears twice", "sha256 has 2 characters (allowed: 64 hexadecimal digits", `person is "a/b" (allowed: 1 to 128 bytes`,
 			`not_after is "soon" (allowed: a time such as 2030-01-31T00:00:00Z)`, "comment is not a string", `unknown key "role"`, `key "id" appears twice`,
 		},
 		"tokens:\n  - {id: a, tenant: shop, roles: service, sha256: " + secret + "}\n": {"roles is not a list of roles", "sha256 has 57 characters"},

@@ -38,6 +38,8 @@ const (
 	Limiter
 	// Resender may mark calls as resent, so that a restored store accepts them while it waits. It permits no call itself.
 	Resender
+	// Gateway is for a service that meters usage: it holds, settles and charges credits, and cannot grant any.
+	Gateway
 )
 
 // AllRoles returns the set of all roles.
@@ -46,7 +48,7 @@ func AllRoles() Roles { return 1<<len(roleNames) - 1 }
 // roleNames are the roles' names in the order of their bits.
 var roleNames = []string{
 	"service", "operator", "auditor", "monitor", "approver", "proposer", "region",
-	"checkout", "marketing", "support", "finance", "limiter", "resender",
+	"checkout", "marketing", "support", "finance", "limiter", "resender", "gateway",
 }
 
 // ParseRole parses a role name. The error lists the valid names.

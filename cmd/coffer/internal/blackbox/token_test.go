@@ -167,7 +167,7 @@ func TestTokenNew(t *testing.T) {
 	fails(t, exitFailed, "no such file", "token", "list", "--file", file+"x")
 	for _, c := range []struct{ words, args string }{
 		{"--id is \"A\" (allowed: 1 to 64 lowercase letters, digits and hyphens)", "--id A --tenant x --role service"},
-		{"--role is \"boss\" (allowed: service, operator, auditor, monitor, approver, proposer, region, checkout, marketing, support, finance, limiter, resender)", "--id a --tenant x --role boss"},
+		{"--role is \"boss\" (allowed: service, operator, auditor, monitor, approver, proposer, region, checkout, marketing, support, finance, limiter, resender, gateway)", "--id a --tenant x --role boss"},
 		{`--expires is "1y" (allowed: 1s or more, as a number with a unit`, "--id a --tenant x --role service --expires 1y"},
 		{"--expires is 0s (allowed: 1s or more)", "--id a --tenant x --role service --expires 0d"},
 		{"missing flags: --id=ID", "--tenant x --role service"},

@@ -26,7 +26,7 @@ type Key struct {
 
 type keyCreate struct {
 	Name    string        `arg:"" help:"Name of the key: lowercase letters, digits and hyphens."`
-	Role    []string      `help:"Comma-separated roles, such as checkout, marketing, support, finance or service." required:"" placeholder:"ROLE"`
+	Role    []string      `help:"Comma-separated roles, such as checkout, gateway, marketing, support, finance or service." required:"" placeholder:"ROLE"`
 	Budget  []string      `help:"Restrict the key to this budget or wallet; repeatable." placeholder:"NAME" sep:"none"`
 	Funder  []string      `help:"Restrict the key to the budgets named FUNDER/…; repeatable." placeholder:"FUNDER" sep:"none"`
 	Rate    uint32        `help:"Maximum calls per second on each node (default: unlimited)." placeholder:"N" range:"1 to 1000000"`

@@ -22,7 +22,7 @@ type Token struct {
 type tokenNew struct {
 	ID      string        `help:"Token name, used in logs and in the token file: lower-case letters, digits and hyphens." name:"id" required:"" placeholder:"ID"`
 	Tenant  string        `help:"Tenant that the token is valid for, or '*' for all tenants." required:"" placeholder:"NAME"`
-	Role    []string      `help:"Comma-separated roles: checkout, marketing, support, finance, service, limiter, resender, operator, auditor, monitor, approver, proposer or region." required:"" placeholder:"ROLE"`
+	Role    []string      `help:"Comma-separated roles: checkout, gateway, marketing, support, finance, service, limiter, resender, operator, auditor, monitor, approver, proposer or region." required:"" placeholder:"ROLE"`
 	Person  string        `help:"Token holder; with single sign-on, their name at the provider. A token needs one to approve. Holders cannot approve their own requests, even with another token." placeholder:"NAME"`
 	Expires time.Duration `help:"Validity period, such as 90d or 12h (default: no expiry)." placeholder:"TIME" range:"1s or more"`
 	Comment string        `help:"Purpose of the token." placeholder:"TEXT"`
@@ -36,9 +36,9 @@ secret.
 The roles checkout, marketing, support and finance fit those jobs. A service token operates
 on orders, wallets, queues and facts. An auditor has read-only access, a monitor sees metrics
 and node state, and an operator can do everything. A proposer can only request refunds and
-budget changes, which an approver approves. A limiter sets only the exceptions of limits. A
-resender may mark the calls of its other roles as resent after a restore. For
-services, prefer coffer key create.
+budget changes, which an approver approves. A gateway bills usage, and cannot grant credits.
+A limiter sets only the exceptions of limits. A resender may mark the calls of its other roles
+as resent after a restore. For services, prefer coffer key create.
 
 A node reloads its token file when it changes (coffer serve --tokens). To revoke a token,
 remove its entry.

@@ -26,6 +26,7 @@ var rolePurposes = map[string]string{
 		"It pauses, revokes and freezes only gift cards and wallets, and sees no whole codes.",
 	"finance":  "Reads reports and exports, handles statements and cases, and proposes repairs. It sees no whole codes.",
 	"resender": "A service that resends lost calls after a restore. It may mark the calls of its other roles as resent, and permits none of its own.",
+	"gateway":  "A service that meters usage. It holds, settles and charges credits, and reads a wallet by its name. It cannot grant credits, list or export.",
 	"limiter":  "An application that gives members or keys their own caps. It reads limits and sets their exceptions, and changes nothing else.",
 }
 
@@ -34,7 +35,7 @@ func writeRoles(p *page) {
 	p.paragraph("If a server has a tokens file, each call requires a token with one of the call's roles. `coffer token new` creates a token. " +
 		"Several roles together permit what each of them does.")
 	p.paragraph("The last column says which API keys may make a call; a restricted key must name its own budgets. " +
-		"In `Execute` and `Preview`, checkout, marketing and support may send only the commands that they may send alone.")
+		"In `Execute` and `Preview`, checkout, gateway, marketing and support may send only the commands that they may send alone.")
 	p.table("Role", "Purpose")
 	for _, name := range access.AllRoles().Names() {
 		p.row(code(name), p.describe("the role "+name, rolePurposes[name]))

@@ -17,6 +17,7 @@ const (
 	monitors = auditor | access.Monitor
 
 	checkout  = access.Checkout
+	gateway   = access.Gateway
 	limiter   = access.Limiter
 	marketing = access.Marketing
 	support   = access.Support
@@ -44,7 +45,7 @@ const (
 //   - Regions deliver transfers of shared budgets, read their shares, and ask where an order, wallet or code is.
 //   - Proposers may send the commands that support approval, and each command that they send waits for an approver.
 //     Proposers and approvers can read everything that services can read.
-//   - The job roles (checkout, limiter, marketing, support and finance) have only the calls that their work needs.
+//   - The job roles (checkout, gateway, limiter, marketing, support and finance) have only the calls that their work needs.
 //     Package server narrows some of them by the request.
 var table = map[string]Row{
 	api.BudgetServiceCreateBudgetProcedure:      {Roles: marketing, Kind: Command, Keys: AnyKey},
@@ -89,7 +90,7 @@ var table = map[string]Row{
 	api.ReservationServiceFindReservationsProcedure:    {Roles: Readers | OrderStaff},
 	api.ReservationServicePreviewProcedure:             {Roles: Readers | checkout | Staff, Keys: AnyKey, Itemized: true},
 	api.ReservationServiceExecuteBulkProcedure:         {Roles: service | proposer, Kind: Command, Itemized: true},
-	api.ReservationServiceExecuteProcedure:             {Roles: service | proposer | checkout | OrderStaff, Kind: Command, Itemized: true},
+	api.ReservationServiceExecuteProcedure:             {Roles: service | proposer | checkout | gateway | OrderStaff, Kind: Command, Itemized: true},
 
 	api.LimitServiceCreateLimitProcedure:   {Roles: marketing, Logged: true},
 	api.LimitServiceUpdateLimitProcedure:   {Roles: marketing | support | limiter, Logged: true},
@@ -130,15 +131,15 @@ var table = map[string]Row{
 	api.CreditServiceSetPlanProcedure:      {Roles: service | proposer, Kind: Command, Keys: AnyKey},
 	api.CreditServiceEndPlanProcedure:      {Roles: service, Kind: Command, Keys: AnyKey},
 	api.CreditServiceUpdateWalletProcedure: {Roles: service | proposer, Kind: Command, Keys: AnyKey},
-	api.CreditServiceGetWalletProcedure:    {Roles: Readers | OrderStaff, Keys: AnyKey, Lookup: true},
+	api.CreditServiceGetWalletProcedure:    {Roles: Readers | OrderStaff | gateway, Keys: AnyKey, Lookup: true},
 	api.CreditServiceListWalletsProcedure:  {Roles: Readers | OrderStaff, Keys: AnyKey},
 	api.CreditServiceStatementProcedure:    {Roles: Readers | OrderStaff, Keys: AnyKey, Lookup: true},
-	api.CreditServiceChargeProcedure:       {Roles: service, Kind: Command},
+	api.CreditServiceChargeProcedure:       {Roles: service | gateway, Kind: Command},
 	api.CreditServiceRefundProcedure:       {Roles: service | proposer | support, Kind: Command},
 	api.CreditServiceReclaimProcedure:      {Roles: service | proposer, Kind: Command},
-	api.CreditServiceHoldProcedure:         {Roles: service, Kind: Command, NewWork: true},
-	api.CreditServiceSettleProcedure:       {Roles: service, Kind: Command},
-	api.CreditServiceReleaseHoldProcedure:  {Roles: service | support, Kind: Command},
+	api.CreditServiceHoldProcedure:         {Roles: service | gateway, Kind: Command, NewWork: true},
+	api.CreditServiceSettleProcedure:       {Roles: service | gateway, Kind: Command},
+	api.CreditServiceReleaseHoldProcedure:  {Roles: service | support | gateway, Kind: Command},
 	api.CreditServiceGetJobProcedure:       {Roles: Readers | OrderStaff, Lookup: true},
 
 	api.CreditServiceMergeWalletsProcedure:    {Roles: service | proposer, Kind: Command},
