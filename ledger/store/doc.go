@@ -98,8 +98,8 @@
 //   - A bundle of pointers is read by each follower on every node, at about 40 bytes a pointer, and all bundles are
 //     written to the end of one key range. Only a wide batch bundles its pointers, because those reads cost more than
 //     the one or two writes that a narrow batch would save.
-//   - The order index has a row for each benefit in each list. Sharing rows would complicate erasure and archiving, and
-//     gain little: no command waits for these writes.
+//   - The order index has a row for each benefit in each list. Sharing the rows of attributes would save a fifteenth of a
+//     checkout's writes, but benefits are indexed and archived apart, and an erasure must find each of them.
 //   - A unique code is read twice, to route the command and in its transaction; the embedded engine answers the second
 //     read from a small cache. The code also costs a counter and a read of the customer's failed guesses, all at random
 //     keys, so its rate drops most while the engine compacts.
@@ -159,8 +159,8 @@
 //   - One key leads from a committed payment to its order, under its channel until a statement has listed it. A checkout
 //     takes one more write, and closing a statement reads only the payments that are still awaited.
 //   - An order's history of up to 4 KiB lives in the order's row, which every change writes anyway.
-//   - A cart's holds in wallets share the expiry row of its other holds. The scanner reads each reservation anyway, which
-//     names the bucket, and a settled hold costs only that read.
+//   - A cart's holds share one expiry row. The scanner reads each reservation anyway, which names the bucket, and a
+//     settled hold costs only that read.
 //   - A row records whether its index entries are spread, so raising the format migrates nothing.
 //   - An import runs ordinary commands in one batch, so that approvals apply. It records past usage in its own table, from
 //     which the audit can recount the counters.

@@ -241,8 +241,7 @@ func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f Findi
 		return f, err
 	}
 
-	f.addOrder(paidOrder)
-	err = x.findOrders(ctx, tenant, id, size, &f)
+	err = x.findOrders(ctx, tenant, id, paidOrder, size, &f)
 	return f, err
 }
 

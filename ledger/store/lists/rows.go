@@ -63,7 +63,7 @@ func (x *Lists) indexBlocks(tx kv.Tx, r *reservationReads, blocks []*ledger.Bloc
 	for _, b := range blocks {
 		entries += len(b.Entries)
 	}
-	dayRow := tx.Get(x.keys.HintsByDay())
+	dayRow, raised := tx.Get(x.keys.HintsByDay()), x.db.AtLeast(tx.Snapshot(), schema.Format11)
 	groups := groupEntries(blocks, pointers, entries)
 	if err := x.readReservations(r, groups); err != nil {
 		return 0, err
@@ -74,7 +74,12 @@ func (x *Lists) indexBlocks(tx kv.Tx, r *reservationReads, blocks []*ledger.Bloc
 		return 0, err
 	}
 
-	index := indexer{x, byDay}
+	salesByOrder, err := raised.Wait()
+	if err != nil {
+		return 0, err
+	}
+
+	index := indexer{Lists: x, byDay: byDay, salesByOrder: salesByOrder}
 	var res ledger.Reservation // reused across rows to save allocations
 	names := schema.Names{}
 	for _, group := range groups {
@@ -107,6 +112,8 @@ func (g *entryGroup) openedAttempt() ledger.Attempt {
 type indexer struct {
 	*Lists
 	byDay bool
+	// salesByOrder is set if all nodes find a sale's payment by the key of its order; see findSales.
+	salesByOrder bool
 }
 
 // put writes the index rows of the attempts that entries refer to.
@@ -199,14 +206,16 @@ func keepHolding(entries []*ledger.Entry, a *ledger.Attempt) bool {
 
 // putIDs indexes a reservation by the payment, refund or operation ID of an entry's command, and by the entry's
 // correlation ID. It skips a correlation ID that was already indexed with the attempt's first entry.
-func (x *Lists) putIDs(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, en *ledger.Entry) {
+func (x indexer) putIDs(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, en *ledger.Entry) {
 	put := func(id string) {
 		if id != "" {
 			tx.Set(x.keys.WithID(key.Tenant, id).Str(key.Order).Str(key.Benefit), nil)
 		}
 	}
 	for i := range a.Receipts {
-		if rc := &a.Receipts[i]; rc.Outcome.Seq == en.Seq {
+		rc := &a.Receipts[i]
+		foundByOrder := x.salesByOrder && rc.Sale != nil
+		if rc.Outcome.Seq == en.Seq && !foundByOrder {
 			put(rc.ID)
 		}
 	}

@@ -339,7 +339,7 @@ type DueKey struct {
 func (k *DueKey) Grants() bool { return k.Order == "" }
 
 // DueBlock is a row of the expiry index: the holds of one bucket that expire by a given second and, from format 5 on,
-// the holds that their carts have in wallets. It is only a hint, since the holds may have been committed, released or
+// the other holds of their carts. It is only a hint, since the holds may have been committed, released or
 // extended.
 type DueBlock struct {
 	Due    time.Time

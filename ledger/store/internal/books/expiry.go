@@ -31,11 +31,14 @@ func (b *Books) addDue(c *ledger.Command, d *ledger.Decision) {
 		due:     schema.DueAt(b.now, a.Expires), bucket: a.Leg.Bucket, seq: d.Entry.Seq,
 	}
 
-	if c.Step != nil && b.budgetRow(hold.bucket.Budget).Value.Kind == ledger.KindWallet {
+	switch {
+	case c.Step == nil:
+		b.fileByBucket(&hold)
+	case b.budgetRow(hold.bucket.Budget).Value.Kind == ledger.KindWallet: // last, because carts share only a campaign's row
 		b.walletHolds = append(b.walletHolds, hold)
-		return
+	default:
+		b.fileWithCart(&hold)
 	}
-	b.fileByBucket(&hold)
 }
 
 func (g *dueGroup) admits(h *dueHold) bool {
@@ -52,7 +55,7 @@ func (b *Books) fileByBucket(h *dueHold) {
 	b.due = append(b.due, dueGroup{due: h.due, bucket: h.bucket, seq: h.seq, items: []schema.DueItem{h.DueItem}})
 }
 
-// fileWithCart adds a hold to the row of another hold of its order, so that a wallet needs no row of its own.
+// fileWithCart adds a hold to the row of another hold of its order, so that a cart needs only one row.
 func (b *Books) fileWithCart(h *dueHold) {
 	sameOrder := func(it schema.DueItem) bool { return it.Order == h.Order }
 	for i := range b.due {
