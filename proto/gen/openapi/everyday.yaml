@@ -3136,7 +3136,7 @@ components:
       additionalProperties: true
       properties:
         alert_below_minor:
-          description: Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount. That happens at most once between two grants. A wallet with a threshold also emits the event for its first refused hold or charge after a grant. 0 disables the alert.
+          description: Emits budget.threshold_reached when spending leaves the balance, with the held credits, below this amount, even if an expiry or a void has taken it there. That happens at most once between two grants. A wallet with a threshold also emits the event for its first refused hold or charge after a grant. 0 disables the alert.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string

@@ -10761,7 +10761,7 @@ components:
           description: If true, the response has up to 100 days instead of rows, and its balances are those of by_job. With total_by, it has a total for each day and value instead, and a job counts with its net cost on the day of its row.
           type: boolean
         by_job:
-          description: 'If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with its net cost in the period, or of type REFUND if more was refunded. Holds are left out, so the balances include held credits.'
+          description: 'If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with its net cost in the period, or of type REFUND if more was refunded. Holds are left out, so the balances include held credits. The rows have no cost_micros, but totals do.'
           type: boolean
         cutoff_time:
           description: 'The end of the period, inclusive. A statement with a cutoff is final: repeating the request returns the same result. If the cutoff is in the current second, the call waits for up to two seconds. If unset, the first page takes a snapshot, and later pages use the same snapshot.'
@@ -11364,6 +11364,10 @@ components:
           items:
             $ref: '#/components/schemas/LimitException'
           type: array
+        expected_payload:
+          description: If set, the update is rejected with CODE_ILLEGAL_STATE unless the code's own payload is this one, or already the new one. Set it if you derive the new payload from one that you have read.
+          maxLength: 1024
+          type: string
         forever:
           description: Removes the end.
           type: boolean
@@ -12012,7 +12016,7 @@ components:
     WalletPolicy:
       properties:
         alert_below_minor:
-          description: Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount. That happens at most once between two grants. A wallet with a threshold also emits the event for its first refused hold or charge after a grant. 0 disables the alert.
+          description: Emits budget.threshold_reached when spending leaves the balance, with the held credits, below this amount, even if an expiry or a void has taken it there. That happens at most once between two grants. A wallet with a threshold also emits the event for its first refused hold or charge after a grant. 0 disables the alert.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string

@@ -3202,9 +3202,12 @@ type UpdateCodeRequest struct {
 	Payload *string `protobuf:"bytes,8,opt,name=payload,proto3,oneof" json:"payload,omitempty"`
 	Paused  *bool   `protobuf:"varint,9,opt,name=paused,proto3,oneof" json:"paused,omitempty"`
 	// Maximums of single customers, as in UpdateLimit. A max of -1 removes the exception.
-	Exceptions    []*LimitException `protobuf:"bytes,10,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Exceptions []*LimitException `protobuf:"bytes,10,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
+	// If set, the update is rejected with CODE_ILLEGAL_STATE unless the code's own payload is this one, or already the new
+	// one. Set it if you derive the new payload from one that you have read.
+	ExpectedPayload *string `protobuf:"bytes,11,opt,name=expected_payload,json=expectedPayload,proto3,oneof" json:"expected_payload,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *UpdateCodeRequest) Reset() {
@@ -3305,6 +3308,13 @@ func (x *UpdateCodeRequest) GetExceptions() []*LimitException {
 		return x.Exceptions
 	}
 	return nil
+}
+
+func (x *UpdateCodeRequest) GetExpectedPayload() string {
+	if x != nil && x.ExpectedPayload != nil {
+		return *x.ExpectedPayload
+	}
+	return ""
 }
 
 type UpdateCodeResponse struct {
@@ -4148,7 +4158,7 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x06reason\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x02R\x06reason\"a\n" +
 	"\x17CancelCodeBatchResponse\x12*\n" +
 	"\x05batch\x18\x01 \x01(\v2\x14.coffer.v1.CodeBatchR\x05batch\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x87\x04\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xd6\x04\n" +
 	"\x11UpdateCodeRequest\x12!\n" +
 	"\acode_id\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x06codeId\x12\x1c\n" +
 	"\x04code\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04code\x12)\n" +
@@ -4163,12 +4173,14 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\n" +
 	"exceptions\x18\n" +
 	" \x03(\v2\x19.coffer.v1.LimitExceptionB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\n" +
-	"exceptionsB\a\n" +
+	"exceptions\x128\n" +
+	"\x10expected_payload\x18\v \x01(\tB\b\xbaH\x05r\x03(\x80\bH\x04R\x0fexpectedPayload\x88\x01\x01B\a\n" +
 	"\x05_usesB\x14\n" +
 	"\x12_uses_per_customerB\n" +
 	"\n" +
 	"\b_payloadB\t\n" +
-	"\a_paused\"y\n" +
+	"\a_pausedB\x13\n" +
+	"\x11_expected_payload\"y\n" +
 	"\x12UpdateCodeResponse\x12)\n" +
 	"\x06coupon\x18\x01 \x01(\v2\x11.coffer.v1.CouponR\x06coupon\x128\n" +
 	"\aregions\x18\x02 \x01(\v2\x1e.coffer.v1.RegionConfirmationsR\aregions\"\x97\x01\n" +

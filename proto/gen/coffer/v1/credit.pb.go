@@ -340,9 +340,9 @@ type WalletPolicy struct {
 	// How long credits refunded to an expired grant remain spendable. If unset or 0, money that an order returns is
 	// spendable for 30 days, and other credits expire immediately.
 	RefundGrace *durationpb.Duration `protobuf:"bytes,6,opt,name=refund_grace,json=refundGrace,proto3" json:"refund_grace,omitempty"`
-	// Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount. That
-	// happens at most once between two grants. A wallet with a threshold also emits the event for its first refused hold
-	// or charge after a grant. 0 disables the alert.
+	// Emits budget.threshold_reached when spending leaves the balance, with the held credits, below this amount, even if
+	// an expiry or a void has taken it there. That happens at most once between two grants. A wallet with a threshold also
+	// emits the event for its first refused hold or charge after a grant. 0 disables the alert.
 	AlertBelowMinor int64 `protobuf:"varint,7,opt,name=alert_below_minor,json=alertBelowMinor,proto3" json:"alert_below_minor,omitempty"`
 	// Whether a settlement above its hold may take the balance down to the debt cap, while new work stays within
 	// overdraft_minor. A late settlement may then exceed its hold too. Defaults to true.
@@ -4154,6 +4154,7 @@ type StatementRequest struct {
 	PageToken string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with its net cost
 	// in the period, or of type REFUND if more was refunded. Holds are left out, so the balances include held credits.
+	// The rows have no cost_micros, but totals do.
 	ByJob bool `protobuf:"varint,6,opt,name=by_job,json=byJob,proto3" json:"by_job,omitempty"`
 	// The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are
 	// those of by_job. One response visits up to 10 times page_size entries, by default 10,000. If it has a

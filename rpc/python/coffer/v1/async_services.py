@@ -1255,7 +1255,7 @@ class CreditService(AsyncService):
 
         by_job: If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with
         its net cost in the period, or of type REFUND if more was refunded. Holds are left out, so the balances
-        include held credits.
+        include held credits. The rows have no cost_micros, but totals do.
 
         total_by: The name of an attribute, such as "model". If set, the response has totals instead of rows, and
         its balances are those of by_job. One response visits up to 10 times page_size entries, by default 10,000.
@@ -4029,6 +4029,7 @@ class CouponService(AsyncService):
         payload: str | None = None,
         paused: bool | None = None,
         exceptions: List[messages.LimitException] | None = None,
+        expected_payload: str | None = None,
     ) -> messages.UpdateCodeResponse:
         """UpdateCode changes, pauses or resumes a code, and keeps its counts. A later end revives an expired code.
         Approval rules for LIMIT apply, except to a pause, and those for UPDATE apply to the payload. A shared code
@@ -4047,6 +4048,9 @@ class CouponService(AsyncService):
         payload: An empty payload gives the code the discount of its campaign.
 
         exceptions: Maximums of single customers, as in UpdateLimit. A max of -1 removes the exception.
+
+        expected_payload: If set, the update is rejected with CODE_ILLEGAL_STATE unless the code's own payload is
+        this one, or already the new one. Set it if you derive the new payload from one that you have read.
         """
         return await self._unary("CouponService/UpdateCode", messages.UpdateCodeResponse, {
             "code_id": code_id,
@@ -4059,6 +4063,7 @@ class CouponService(AsyncService):
             "payload": payload,
             "paused": paused,
             "exceptions": exceptions,
+            "expected_payload": expected_payload,
         })
 
     async def find_gift_cards(

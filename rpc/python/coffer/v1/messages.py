@@ -857,9 +857,9 @@ class WalletPolicy(TypedDict, total=False):
     #: How long credits refunded to an expired grant remain spendable. If unset or 0, money that an order returns is
     #: spendable for 30 days, and other credits expire immediately.
     refund_grace: Duration
-    #: Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount.
-    #: That happens at most once between two grants. A wallet with a threshold also emits the event for its first
-    #: refused hold or charge after a grant. 0 disables the alert.
+    #: Emits budget.threshold_reached when spending leaves the balance, with the held credits, below this amount,
+    #: even if an expiry or a void has taken it there. That happens at most once between two grants. A wallet with a
+    #: threshold also emits the event for its first refused hold or charge after a grant. 0 disables the alert.
     alert_below_minor: int
     #: Whether a settlement above its hold may take the balance down to the debt cap, while new work stays within
     #: overdraft_minor. A late settlement may then exceed its hold too. Defaults to true.

@@ -1444,7 +1444,7 @@ class CreditService(Service):
 
         by_job: If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with
         its net cost in the period, or of type REFUND if more was refunded. Holds are left out, so the balances
-        include held credits.
+        include held credits. The rows have no cost_micros, but totals do.
 
         total_by: The name of an attribute, such as "model". If set, the response has totals instead of rows, and
         its balances are those of by_job. One response visits up to 10 times page_size entries, by default 10,000.
@@ -4218,6 +4218,7 @@ class CouponService(Service):
         payload: str | None = None,
         paused: bool | None = None,
         exceptions: List[messages.LimitException] | None = None,
+        expected_payload: str | None = None,
     ) -> messages.UpdateCodeResponse:
         """UpdateCode changes, pauses or resumes a code, and keeps its counts. A later end revives an expired code.
         Approval rules for LIMIT apply, except to a pause, and those for UPDATE apply to the payload. A shared code
@@ -4236,6 +4237,9 @@ class CouponService(Service):
         payload: An empty payload gives the code the discount of its campaign.
 
         exceptions: Maximums of single customers, as in UpdateLimit. A max of -1 removes the exception.
+
+        expected_payload: If set, the update is rejected with CODE_ILLEGAL_STATE unless the code's own payload is
+        this one, or already the new one. Set it if you derive the new payload from one that you have read.
         """
         return self._unary("CouponService/UpdateCode", messages.UpdateCodeResponse, {
             "code_id": code_id,
@@ -4248,6 +4252,7 @@ class CouponService(Service):
             "payload": payload,
             "paused": paused,
             "exceptions": exceptions,
+            "expected_payload": expected_payload,
         })
 
     def find_gift_cards(

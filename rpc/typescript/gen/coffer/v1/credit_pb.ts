@@ -69,9 +69,9 @@ export type WalletPolicy = Message<"coffer.v1.WalletPolicy"> & {
   refundGrace?: Duration | undefined;
 
   /**
-   * Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount. That
-   * happens at most once between two grants. A wallet with a threshold also emits the event for its first refused hold
-   * or charge after a grant. 0 disables the alert.
+   * Emits budget.threshold_reached when spending leaves the balance, with the held credits, below this amount, even if
+   * an expiry or a void has taken it there. That happens at most once between two grants. A wallet with a threshold also
+   * emits the event for its first refused hold or charge after a grant. 0 disables the alert.
    *
    * @generated from field: int64 alert_below_minor = 7;
    */
@@ -2281,6 +2281,7 @@ export type StatementRequest = Message<"coffer.v1.StatementRequest"> & {
   /**
    * If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with its net cost
    * in the period, or of type REFUND if more was refunded. Holds are left out, so the balances include held credits.
+   * The rows have no cost_micros, but totals do.
    *
    * @generated from field: bool by_job = 6;
    */
