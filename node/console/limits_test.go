@@ -44,7 +44,7 @@ func TestLimiterSetsOnlyExceptions(t *testing.T) {
 		`CreditService/CreateWallet {"wallet":"team","currency":"BRL"}`)
 
 	const exception = `"exceptions":[{"attributes":{"member":"ann"},"max":50,"end_time":"2031-01-01T00:00:00Z"}]`
-	for name, roles := range map[string][]string{"alone": {"limiter"}, "gateway": {"limiter", "service"}} {
+	for name, roles := range map[string][]string{"alone": {"limiter"}, "both": {"limiter", "service"}} {
 		o.key(o.at, &cofferv1.CreateKeyRequest{Name: name, Roles: roles})
 		o.do(name, `LimitService/UpdateLimit {"limit":"cap",`+exception+`}`)
 

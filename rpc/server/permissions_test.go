@@ -171,6 +171,8 @@ checkout ReservationService PriceCart HoldCart HoldOrder CommitOrder ReleaseOrde
 checkout CouponService CheckCode CheckCodes ListCustomerCodes ClaimCode ClaimCodes
 checkout PaymentService StartPayment ReportPayment RefundPayment GetPayment
 checkout FactService SubmitFacts GetFact
+gateway CreditService Hold Settle ReleaseHold Charge GetWallet
+gateway ReservationService Execute
 limiter LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage UpdateLimit
 marketing BudgetService GetBudget ListBudgets GetSpending GetShares CreateBudget FundBudget
 marketing ReportService GetSales GetCodeSales
