@@ -49,7 +49,7 @@ type Policy struct {
 	// Region is set if the budget is one region's share of a multi-region budget. Each region then has a budget with
 	// the same name and separate funds.
 	Region string
-	// AlertBelow and each of MoreAlerts make a wallet write a THRESHOLD entry when spending takes it below that amount; see
+	// AlertBelow and each of MoreAlerts make a wallet write a THRESHOLD entry when spending leaves it below that amount; see
 	// [Budget.Alerts]. Zero and nil disable them.
 	AlertBelow int64
 	MoreAlerts *MoreAlerts

@@ -125,14 +125,15 @@ func (b Balances) unspent() int64 { return b.Available + b.Reserved }
 
 func (b Balances) spent() int64 { return b.Committed - b.Reversed }
 
-// spentBelow reports whether spending has taken the wallet below a threshold.
+// spentBelow reports whether spending has left the wallet below a threshold. If 500 of 700 credits have expired, the next
+// call that costs anything shows that the customer works on, and alerts for a threshold of 300.
 //
 // A call holds 900 of 1,000 credits, which expire meanwhile. It costs 1, and the other 899 are written off. That is no
 // reason to charge the customer's card for a top-up.
 func (c *AlertCheck) spentBelow(after Balances, threshold int64) bool {
 	before := c.Before.unspent()
 	spent := after.spent() - c.Before.spent() + c.SpentByMerged
-	return before >= threshold && before-spent < threshold && after.unspent() < threshold
+	return spent > 0 && before-spent < threshold && after.unspent() < threshold
 }
 
 // Alerts returns the entries to append to a wallet after a decision, and records them in the wallet's state. An automatic
@@ -179,6 +180,20 @@ func (b *Budget) Alerts(wallet *Bucket, c AlertCheck) (entries []Entry) {
 		wallet.Wallet.Alerted = next
 	}
 	return entries
+}
+
+// TopUpDue reports whether an automatic top-up should buy credits for a wallet now.
+//
+// A wallet of 700 with a threshold of 300 loses 500 to an expiry. Its customer may have left, so a top-up waits for an alert.
+func (b *Budget) TopUpDue(wallet *Bucket) bool {
+	thresholds := b.Policy.thresholds()
+	if len(thresholds) == 0 || b.State != BudgetOpen || wallet.Wallet == nil {
+		return false
+	}
+
+	lowest, alerted := slices.Min(thresholds), &wallet.Wallet.Alerted
+	hasAlerted := alerted.has(&b.Policy, lowest) || alerted.Refusal
+	return hasAlerted && wallet.unspent() < lowest
 }
 
 // RefusesWork reports whether d is the first rejection of a hold or a charge c for a lack of credits, and not its replay.

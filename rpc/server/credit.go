@@ -64,6 +64,8 @@ func walletOf(v *views.Budget) *cofferv1.Wallet {
 	if len(v.Buckets) == 0 {
 		return m
 	}
+
+	m.TopUpDue = v.TopUpDue(&v.Buckets[0])
 	return convert.WithPlans(m, &v.Buckets[0])
 }
 

@@ -47,7 +47,7 @@ type walletCreate struct {
 	Limit       []string      `help:"Limit that applies to the wallet's spending; repeatable (see: coffer limit)." placeholder:"NAME"`
 	MaxLifetime time.Duration `help:"Maximum lifetime of a hold, including extensions (default 7 days)." placeholder:"168h" range:"1s to 9600h"`
 	RefundGrace time.Duration `help:"How long credits refunded to an expired grant remain spendable (default: 30 days for money that an order returns, and otherwise not at all)." placeholder:"72h" range:"0s to 9600h"`
-	AlertBelow  []string      `help:"Emit an event when spending takes the balance below this amount, in major units. Repeatable, up to 4 times; 0 for none." sep:"none" placeholder:"20" range:"0 or more"`
+	AlertBelow  []string      `help:"Emit an event when spending leaves the balance below this amount, in major units. Repeatable, up to 4 times; 0 for none." sep:"none" placeholder:"20" range:"0 or more"`
 
 	SettleIntoDebt *bool `help:"Let a settlement above its hold go down to the debt cap (default: true). With --settle-into-debt=false, it must fit the overdraft." placeholder:"false"`
 }
@@ -258,6 +258,9 @@ func (w *walletGet) Run(c *cli.Context) error {
 			c.Printf("\nmerged into %s", into)
 		}
 		c.Printf("\n%s\n", walletPolicyText(res))
+		if res.GetTopUpDue() {
+			c.Printf("a top-up is due\n")
+		}
 	})
 }
 

@@ -136,7 +136,7 @@ type walletUpdate struct {
 	limitListFlags `embed:""`
 	MaxLifetime    time.Duration  `help:"Maximum lifetime of a hold, including extensions." placeholder:"168h" range:"1s to 9600h"`
 	RefundGrace    *time.Duration `help:"How long credits refunded to an expired grant remain spendable." placeholder:"72h" range:"0s to 9600h"`
-	AlertBelow     []string       `help:"Emit an event when spending takes the balance below this amount, in major units. Repeatable, up to 4 times, and replaces the current amounts; 0 for none." sep:"none" placeholder:"20" range:"0 or more"`
+	AlertBelow     []string       `help:"Emit an event when spending leaves the balance below this amount, in major units. Repeatable, up to 4 times, and replaces the current amounts; 0 for none." sep:"none" placeholder:"20" range:"0 or more"`
 
 	ClearDebtCap   bool  `help:"Restore the default debt cap: the overdraft in a currency, and none in a custom unit." xor:"cap"`
 	SettleIntoDebt *bool `help:"Let a settlement above its hold go down to the debt cap. With --settle-into-debt=false, it must fit the overdraft." placeholder:"false"`
