@@ -44,7 +44,14 @@ func (s *creditService) Statement(ctx context.Context, m *cofferv1.StatementRequ
 	}
 
 	sortTotals(v.Totals, req.NewestFirst)
-	return convert.StatementOf(v, next), nil
+	res := convert.StatementOf(v, next)
+
+	if m.GetByJob() {
+		for _, row := range res.GetRows() {
+			row.Usage = convert.WithoutCost(row.GetUsage())
+		}
+	}
+	return res, nil
 }
 
 func parseStatementRequest(tenant string, m *cofferv1.StatementRequest) (statementRequest, *ledger.Rejection) {

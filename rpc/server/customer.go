@@ -64,6 +64,7 @@ func (s *customerService) describe(ctx context.Context, r privacy.Record) (*coff
 			return nil, err
 		}
 		res.Order = convert.ExplanationOf(s.store.Now(), e)
+		removeCosts(res.GetOrder())
 		if res.OrderSummary, err = s.summarize(ctx, r.ID); err != nil {
 			return nil, err
 		}
@@ -85,6 +86,15 @@ func (s *customerService) describe(ctx context.Context, r privacy.Record) (*coff
 		res.Wallet = walletOf(v)
 	}
 	return res, nil
+}
+
+// removeCosts removes what providers have charged, because an export is for the customer.
+func removeCosts(order *cofferv1.ExplainOrderResponse) {
+	for _, attempt := range order.GetReservations() {
+		for _, receipt := range attempt.GetReceipts() {
+			receipt.Usage = convert.WithoutCost(receipt.GetUsage())
+		}
+	}
 }
 
 // summarize returns what GetOrder says about an order, or nil if it can never show that order. The export still has

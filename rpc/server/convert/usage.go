@@ -37,3 +37,10 @@ func UsageMessage(u *ledger.ModelUsage) *cofferv1.ModelUsage {
 func AddTokens(total *cofferv1.StatementTotal, more *cofferv1.ModelUsage) {
 	total.Usage = UsageMessage(&ledger.ModelUsage{Tokens: tokensOf(total.GetUsage()).Plus(tokensOf(more))})
 }
+
+// WithoutCost returns what a customer may see of a usage, or nil if that is nothing. The provider's cost would reveal the margin.
+func WithoutCost(m *cofferv1.ModelUsage) *cofferv1.ModelUsage {
+	u := ledger.ModelUsage{Model: m.GetModel(), Tokens: tokensOf(m)}
+	u.CostMicros = 0
+	return UsageMessage(&u)
+}
