@@ -120,6 +120,10 @@ const UpgradeReview Kind = 123
 // ReturnClaimed is the kind of case in which a call was taken for a repeat of a provisional return. It requires format 11.
 const ReturnClaimed Kind = 126
 
+// ReturnOverlap is the kind of case in which a provisional return and one of the shop both count, and may be the same. It
+// requires format 11.
+const ReturnOverlap Kind = 127
+
 // OfFact reports whether the subject of such a case is a fact.
 func (k Kind) OfFact() bool { return k == FactException || k >= PaidTwice && k <= CollectionOverdue }
 
@@ -191,6 +195,7 @@ var kinds = map[Kind]struct {
 	CollectionOverdue: {"COLLECTION_OVERDUE", Warning, "coffer fact resolve"},
 	SoldCardUnpaid:    {"SOLD_CARD_UNPAID", Warning, ""},
 	ReturnClaimed:     {"RETURN_CLAIMED", Warning, ""},
+	ReturnOverlap:     {"RETURN_OVERLAP", Warning, ""},
 	TermsDiffer:       {"TERMS_DIFFER", Warning, ""},
 
 	ForeignReservation: {"FOREIGN_RESERVATION", Warning, ""},

@@ -42,6 +42,7 @@ func runRefund(c call) (ledger.Result, error) {
 	res.Order.Refund = refundView(c.Order, standing, r)
 	res.Order.Refund.ID = c.command.ID // which may be that of a claim
 	noteProposedAmount(res.Order.Refund, c.command, r)
+	addNote(res.Order.Refund, c.History.IgnoredFee(c.command))
 	return res, nil
 }
 

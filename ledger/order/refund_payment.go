@@ -84,10 +84,7 @@ func noteProposedAmount(view *ledger.OrderRefund, c *ledger.Command, r *revision
 		return
 	}
 
-	if view.Note != "" {
-		view.Note += "; "
-	}
-	view.Note += "the payment's amount is not recorded, because a proposer cannot add it; have an operator repeat the refund"
+	addNote(view, "the payment's amount is not recorded, because a proposer cannot add it; have an operator repeat the refund")
 }
 
 // excess returns how much of the refund pays back an overpayment. If money alone lowered the total, the order would

@@ -34,12 +34,23 @@ func refundView(o *Order, s revision.Standing, r *revision.Refund) *ledger.Order
 	if r.Claim != "" {
 		notes = append(notes, ledger.Excerpt(r.ID)+" and "+ledger.Excerpt(r.Claim)+" count as one refund")
 	}
+	if others := o.History.Overlaps(r); len(others) > 0 {
+		notes = append(notes, "it may repeat "+ledger.Excerpt(others[0])+", which counts too")
+	}
 	view.Note = strings.Join(notes, "; ")
 
 	for _, l := range r.Unmatched.Of(r.Request.Lines) {
 		view.Unmatched = append(view.Unmatched, l.ID)
 	}
 	return view
+}
+
+// addNote adds to the note of a refund, unless note is empty.
+func addNote(view *ledger.OrderRefund, note string) {
+	if view.Note != "" && note != "" {
+		view.Note += "; "
+	}
+	view.Note += note
 }
 
 func notesOf(o *Order, s revision.Standing, r *revision.Refund) []string {

@@ -15,9 +15,9 @@ import (
 
 // refundEffects is what the refunds of an order call for, apart from their steps.
 type refundEffects struct {
-	// ofRefunds and ofCards are cases. unpaid is what the latter are about.
-	ofRefunds, ofCards []casefile.Case
-	unpaid             []revision.UnpaidCards
+	// These are cases. unpaid is what the last are about.
+	ofRefunds, ofOverlaps, ofCards []casefile.Case
+	unpaid                         []revision.UnpaidCards
 }
 
 func (b *batch) observeRefunds(o *rows.Order) refundEffects {
@@ -25,7 +25,12 @@ func (b *batch) observeRefunds(o *rows.Order) refundEffects {
 }
 
 func (b *batch) effectsOf(o *rows.Order, unpaid []revision.UnpaidCards) refundEffects {
-	return refundEffects{ofRefunds: append(b.unusableRefunds(o), b.claimedReturns(o)...), ofCards: casesOfCards(o, unpaid), unpaid: unpaid}
+	return refundEffects{
+		ofRefunds:  append(b.unusableRefunds(o), b.claimedReturns(o)...),
+		ofOverlaps: b.overlappingReturns(o),
+		ofCards:    casesOfCards(o, unpaid),
+		unpaid:     unpaid,
+	}
 }
 
 // followRefunds opens and closes the cases, and freezes the gift cards, for what the command c has changed since before.
@@ -36,7 +41,12 @@ func (b *batch) followRefunds(c *ledger.Command, o *rows.Order, before refundEff
 	}
 
 	after := b.effectsOf(o, unpaid)
+	addIgnoredFee(c, o, before.ofRefunds, after.ofRefunds)
+
 	if err := b.s.Cases.Change(b.tx, b.now, before.ofRefunds, after.ofRefunds, "the refund was undone"); err != nil {
+		return err
+	}
+	if err := b.s.Cases.Change(b.tx, b.now, before.ofOverlaps, after.ofOverlaps, "one of the returns was undone or claimed"); err != nil {
 		return err
 	}
 	return b.s.Cases.Change(b.tx, b.now, before.ofCards, after.ofCards, "its cause was undone, or the cards were paid for or returned")
@@ -164,6 +174,42 @@ func (b *batch) claimedReturns(o *rows.Order) (found []casefile.Case) {
 		c := casefile.Case{Tenant: o.Tenant, Kind: casefile.ReturnClaimed, Order: o.ID, Subject: o.ID + "/" + r.Claim}
 		c.Amount, c.Currency = r.Return.Price()+r.Request.Goodwill, o.History.Funding().Accounted().Price.Currency
 		c.Evidence = fmt.Sprintf(format, ledger.Excerpt(r.Claim), ledger.Excerpt(r.ID))
+		found = append(found, c)
+	}
+	return found
+}
+
+// addIgnoredFee adds the fee of a claim to the case that its command c opens. Nothing else records that fee.
+func addIgnoredFee(c *ledger.Command, o *rows.Order, before, after []casefile.Case) {
+	for i := range after {
+		isNewClaim := after[i].Kind == casefile.ReturnClaimed && !slices.Contains(before, after[i])
+		if fee := o.History.IgnoredFee(c); isNewClaim && fee != "" {
+			after[i].Evidence = ledger.Truncate(after[i].Evidence+"; "+fee, casefile.MaxText)
+		}
+	}
+}
+
+// overlappingReturns returns a case for each provisional return or goodwill that may repeat one of the shop.
+func (b *batch) overlappingReturns(o *rows.Order) (found []casefile.Case) {
+	if b.dryRun {
+		return nil
+	}
+
+	for i := range o.History.Refunds {
+		r := &o.History.Refunds[i]
+		if !r.IsUnclaimed() {
+			continue
+		}
+		reported := o.History.Overlaps(r)
+		if len(reported) == 0 {
+			continue
+		}
+
+		const format = "a person has entered refund %s, and the shop has reported %s for the same line, or as goodwill too; " +
+			"if they are the same, undo the first (coffer order return --undo), and otherwise close this case"
+		c := casefile.Case{Tenant: o.Tenant, Kind: casefile.ReturnOverlap, Order: o.ID, Subject: o.ID + "/" + r.ID}
+		c.Amount, c.Currency = r.Return.Price()+r.Request.Goodwill, o.History.Funding().Accounted().Price.Currency
+		c.Evidence = fmt.Sprintf(format, ledger.Excerpt(r.ID), ledger.Excerpt(reported[0]))
 		found = append(found, c)
 	}
 	return found

@@ -170,6 +170,7 @@ var caseLabels = map[string]string{
 	"TERMS_DIFFER":        "Terms differ between regions",
 	"FUNDED_TWICE":        "Funded in two regions",
 	"RETURN_CLAIMED":      "Return was entered and also reported",
+	"RETURN_OVERLAP":      "Return may count twice",
 	"SOLD_CARD_UNPAID":    "Gift card is no longer paid for",
 	"REFUND_UNUSABLE":     "Customer cannot spend a refund",
 	"REFUND_OWED":         "Refund is overdue",

@@ -122,13 +122,13 @@ func (r *Refund) providerID() string {
 	if r.Repair != nil {
 		return cmp.Or(r.Repair.For, r.ID)
 	}
-	return r.shopID()
+	return r.ShopID()
 }
 
 // mayMatchByAmount reports whether a row of p can be the money of r without having its ID.
 func (f Funding) mayMatchByAmount(r *Refund, p *Payment) bool {
 	switch request := &r.Request; {
-	case f.history.Registered.get(r.shopID()) != nil: // the payment has matched its row
+	case f.history.Registered.get(r.ShopID()) != nil: // the payment has matched its row
 		return false
 	case request.Everything, request.PaymentAmount != nil:
 		return true
@@ -157,7 +157,7 @@ func (r RegisteredRefund) item(p *Payment, calls []Refund) (_ account.Item, ok b
 		return account.Item{}, false
 	}
 
-	i := slices.IndexFunc(calls, func(call Refund) bool { return call.Priced && ledger.Hash64(0, call.shopID()) == r.ID })
+	i := slices.IndexFunc(calls, func(call Refund) bool { return call.Priced && ledger.Hash64(0, call.ShopID()) == r.ID })
 
 	switch {
 	case i >= 0 && (calls[i].Reversal != nil || calls[i].Request.PaymentAmount != nil):

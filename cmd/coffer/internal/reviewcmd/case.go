@@ -50,6 +50,7 @@ Kinds of differences:
   COLLECTION_OVERDUE     Money was not collected by its date. Resolving the case writes it off.
   REFUND_UNUSABLE        A refund went to a blocked card or wallet, or to expired credits.
   RETURN_CLAIMED         The shop has reported a return that a person had entered. It counts once.
+  RETURN_OVERLAP         A person's return and the shop's may be the same. Both count.
   SOLD_CARD_UNPAID       The price of a gift card has gone back to its buyer.
   LATE_COMMIT            A commit came after its hold had expired.
   HELD_TWICE             Two equal benefits share a quote, or the order file has only one.

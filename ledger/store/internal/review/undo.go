@@ -1,7 +1,6 @@
 package review
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -40,7 +39,7 @@ func UndoneMoney(a account.Account, refunds []revision.Refund, id string) (own, 
 
 // moneyOf returns the money of a refund. A return that owes 16 and has paid out 10 of them counts with 16.
 func moneyOf(a account.Account, r *revision.Refund) int64 {
-	paidBack := paidBackBy(a.Money, cmp.Or(r.Claim, r.ID))
+	paidBack := paidBackBy(a.Money, r.ShopID())
 	if r.Return == nil {
 		return paidBack
 	}

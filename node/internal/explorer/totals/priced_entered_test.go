@@ -35,7 +35,7 @@ func TestEnteredReturns(t *testing.T) {
 	explore(t, enteredScenarios, world{priced: true}, func(s *search, sc scenario) { s.enumerate(sc, byCall) })
 }
 
-// entry is a return or goodwill that a person has entered, and that is not undone.
+// entry is a return or goodwill that is not undone.
 type entry struct {
 	exists, claimed bool
 	all             bool
@@ -44,9 +44,22 @@ type entry struct {
 }
 
 func (t *till) enter(e event) {
+	en := entry{exists: true, all: e.all, units: e.units, goodwill: e.goodwill}
 	if e.entered {
-		t.entered[e.refund] = entry{exists: true, all: e.all, units: e.units, goodwill: e.goodwill}
+		t.entered[e.refund] = en
+	} else if e.kind == returns {
+		t.reported[e.refund] = en
 	}
+}
+
+// overlaps reports whether two entries are both goodwill, or name the same line.
+func (en entry) overlaps(other entry) bool {
+	for line := range en.units {
+		if en.units[line] > 0 && other.units[line] > 0 {
+			return true
+		}
+	}
+	return en.goodwill > 0 && other.goodwill > 0
 }
 
 func (t *till) hasEntries() bool {
@@ -78,12 +91,17 @@ func (t *till) claimedBy(e event, v view) int {
 	return 0
 }
 
-// claimCases returns the kinds of the cases that claims have opened.
+// claimCases returns the kinds of the cases that entered returns have opened.
 func (t *till) claimCases() string {
 	var kinds []string
 	for _, en := range t.entered {
 		if en.claimed {
 			kinds = append(kinds, "RETURN_CLAIMED")
+		}
+	}
+	for _, en := range t.entered {
+		if !en.claimed && slices.ContainsFunc(t.reported[:], en.overlaps) {
+			kinds = append(kinds, "RETURN_OVERLAP")
 		}
 	}
 	return strings.Join(kinds, ", ")

@@ -35,8 +35,8 @@ type till struct {
 	// repriced is set once goodwill is undone that a later return or edit was priced with.
 	repriced bool
 
-	// entered has the returns and goodwill that a person has entered.
-	entered [maxMessage + 1]entry
+	// entered has the returns and goodwill that a person has entered, and reported those of the shop.
+	entered, reported [maxMessage + 1]entry
 
 	// captured is what statements have of each payment, and weeks the time that has passed.
 	captured [maxPayment + 1]int
@@ -98,7 +98,7 @@ func (t *till) record(e event, got answer, v view) {
 		undone := t.messages[e.refund]
 		isPricedIn := undone.last < t.last || slices.ContainsFunc(t.messages[e.refund:], message.hasGoods)
 		t.repriced = t.repriced || undone.goodwill && isPricedIn
-		t.messages[e.refund], t.entered[e.refund] = message{}, entry{}
+		t.messages[e.refund], t.entered[e.refund], t.reported[e.refund] = message{}, entry{}, entry{}
 	case accepts, writesOff:
 		t.accepted = true
 	}
