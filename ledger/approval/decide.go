@@ -222,7 +222,7 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, rejection *ledger
 		return nil, nil
 	case status == Rejected && v.Rejects && v.Version == r.Version:
 		return nil, nil
-	case status != Open && status != Approved:
+	case !r.IsWaiting(now):
 		return nil, &ledger.Rejection{Code: ledger.ApprovalIllegalState, State: status.String(), Approval: r.ID, Message: fmt.Sprintf("request %s is %s", r.ID, r.describeEnd(status))}
 	case v.Version != r.Version:
 		return nil, &ledger.Rejection{

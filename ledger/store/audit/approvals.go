@@ -39,7 +39,7 @@ func (a *audit) visitNonRequest(_ kv.Reader, row kv.KeyValue, f *findings) (know
 }
 
 func (a *audit) visitApproval(r kv.Reader, q *approval.Request, f *findings) error {
-	if st := q.Status(a.s.db.Now()); st == approval.Open || st == approval.Approved {
+	if q.IsWaiting(a.s.db.Now()) {
 		if err := a.expectOpenCases(r, q.Cases(), f); err != nil {
 			return err
 		}

@@ -144,7 +144,7 @@ func (s *Store) unblockReversal(tx kv.Tx, now time.Time, f *fact.Fact, person st
 	}
 
 	// The order does not learn of a denial or an expiry, so the case must outlast the request.
-	mayStillRun := request != nil && (request.Status(now) == approval.Open || request.Status(now) == approval.Approved)
+	mayStillRun := request != nil && request.IsWaiting(now)
 	if mayStillRun {
 		return &ledger.Rejection{
 			Code: ledger.FactIllegalState, State: fact.Exception.String(),

@@ -173,7 +173,7 @@ func (s *Desk) Waiting(c *ledger.Command) (*ledger.Command, error) {
 		return nil, err
 	}
 
-	if status := r.Status(s.now); status != approval.Open && status != approval.Approved {
+	if !r.IsWaiting(s.now) {
 		return nil, nil
 	}
 	return &r.Command, nil
