@@ -81,27 +81,22 @@ func (v *visit) payloadArg(currency string) (string, error) {
 		return payload, nil
 	}
 
-	d := coupon.Discount{FreeShipping: v.arg("shipping") == shippingLabels[true]}
-	var errs [4]error
-	d.Percent, errs[0] = parsePercentOff(v.arg("percent"))
-	d.Amount, errs[1] = v.optionalAmountArg("off", "The amount off", currency)
-	errs[2] = v.amendAmount(d.SetMinimum, "minimum", "The minimum purchase", currency)
-	errs[3] = v.amendAmount(d.SetCap, "cap", "The cap", currency)
-	if err := cmp.Or(errs[:]...); err != nil {
+	percent, percentErr := parsePercentOff(v.arg("percent"))
+	off, offErr := v.optionalAmountArg("off", "The amount off", currency)
+	minimum, hasMinimum, minimumErr := v.enteredAmount("minimum", "The minimum purchase", currency)
+	limit, hasCap, capErr := v.enteredAmount("cap", "The cap", currency)
+	if err := cmp.Or(percentErr, offErr, minimumErr, capErr); err != nil {
 		return "", err
 	}
-	return launch.Payload(d)
-}
 
-// amendAmount passes the amount of a field to set, unless the field is empty.
-func (v *visit) amendAmount(set func(int64), name, label, currency string) error {
-	if v.arg(name) == "" {
-		return nil
+	d := coupon.Discount{Percent: percent, Amount: off, FreeShipping: v.arg("shipping") == shippingLabels[true]}
+	if hasMinimum {
+		d.SetMinimum(minimum)
 	}
-
-	minor, err := parseAmount(label, v.arg(name), currency)
-	set(minor)
-	return err
+	if hasCap {
+		d.SetCap(limit)
+	}
+	return launch.Payload(d)
 }
 
 // parsePercentOff returns 0 only if the text is empty.
@@ -113,14 +108,20 @@ func parsePercentOff(text string) (float64, error) {
 	return n, nil
 }
 
-// optionalAmountArg returns 0 only if the field is empty.
-func (v *visit) optionalAmountArg(name, label, currency string) (int64, error) {
+// enteredAmount returns the amount of a field, and false if the field is empty.
+func (v *visit) enteredAmount(name, label, currency string) (minor int64, isEntered bool, err error) {
 	if v.arg(name) == "" {
-		return 0, nil
+		return 0, false, nil
 	}
 
-	minor, err := parseAmount(label, v.arg(name), currency)
-	if err == nil && minor <= 0 {
+	minor, err = parseAmount(label, v.arg(name), currency)
+	return minor, true, err
+}
+
+// optionalAmountArg returns 0 only if the field is empty.
+func (v *visit) optionalAmountArg(name, label, currency string) (int64, error) {
+	minor, isEntered, err := v.enteredAmount(name, label, currency)
+	if err == nil && isEntered && minor <= 0 {
 		err = formError(fmt.Sprintf("%s is %q (allowed: more than 0, or empty).", label, v.arg(name)))
 	}
 	return minor, err

@@ -56,7 +56,7 @@ func checkBenefit(d *cofferv1.Discount) *ledger.Rejection {
 	hasAmount := d.GetAmountMinor() != 0
 
 	switch {
-	case !LowersGoods(d) && !d.GetFreeShipping():
+	case !HasBenefit(d):
 		return ledger.Invalid("discount", "without a benefit", "a percentage, an amount, a price, a bundle or free shipping", "takes nothing off")
 	case !isValidPercent(d.GetPercent()):
 		return ledger.Invalid("discount.percent", fmt.Sprint(d.GetPercent()), "0 to 100, with up to four decimals", "is out of range")
@@ -88,7 +88,8 @@ func checkBundle(d *cofferv1.Discount) *ledger.Rejection {
 }
 
 func checkPrice(d *cofferv1.Discount) *ledger.Rejection {
-	hasOtherBenefit := d.GetPercent() != 0 || d.GetAmountMinor() != 0 || d.GetGet() != 0 || IsGift(d) || len(d.GetTiers()) > 0
+	givesUnits := d.GetGet() != 0 || IsGift(d)
+	hasOtherBenefit := hasPercentOrAmount(d) || givesUnits || len(d.GetTiers()) > 0
 	if HasPrice(d) && hasOtherBenefit {
 		return ledger.Invalid("discount.price_minor", fmt.Sprint(d.GetPriceMinor()), "0", "cannot be combined with a percentage, an amount, free units or tiers")
 	}

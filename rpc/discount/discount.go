@@ -88,9 +88,14 @@ func Tiers(d *cofferv1.Discount) []*cofferv1.DiscountTier {
 }
 
 // LowersGoods reports whether d is more than free shipping.
-func LowersGoods(d *cofferv1.Discount) bool {
-	return d.GetPercent() != 0 || d.GetAmountMinor() != 0 || IsBundle(d)
+func LowersGoods(d *cofferv1.Discount) bool { return hasPercentOrAmount(d) || IsBundle(d) }
+
+func hasPercentOrAmount(d *cofferv1.Discount) bool {
+	return d.GetPercent() != 0 || d.GetAmountMinor() != 0
 }
+
+// HasBenefit reports whether d takes anything off.
+func HasBenefit(d *cofferv1.Discount) bool { return LowersGoods(d) || d.GetFreeShipping() }
 
 // CountsAllGoods reports whether the minimums of d count all its selected goods, and not only those that it gets to lower.
 // That is so if it picks some units, or lowers none.

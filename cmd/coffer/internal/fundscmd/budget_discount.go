@@ -36,7 +36,7 @@ type discountFlags struct {
 	MinimumUnits   int64    `help:"The least number of selected units." placeholder:"6" range:"0 or more"`
 	AfterDiscounts bool     `help:"Count towards the minimum only what all other discounts have left."`
 	MaxUnits       int64    `help:"The most units that the discount lowers in one cart. They are the cheapest." placeholder:"1" range:"0 or more"`
-	Cap            string   `help:"The most that the discount takes off. A fixed amount has no cap, unless it is for each unit." type:"decimal" placeholder:"30.00" range:"0 or more"`
+	Cap            string   `help:"The most that the discount takes off, even for a code with its own percentage or amount. With --amount-off, it requires --per-unit." type:"decimal" placeholder:"30.00" range:"0 or more"`
 	Only           []string `help:"Select the goods that have one of these tags; repeatable." placeholder:"TAG"`
 	Except         []string `help:"Exclude the lines that have one of these tags; repeatable." placeholder:"TAG"`
 	Requires       []string `help:"Apply only to carts that have all of these tags; repeatable." placeholder:"TAG"`
@@ -67,12 +67,26 @@ func (f *discountFlags) givesConditions() bool {
 		f.givesAny("minimum-units", "max-units", "after-discounts", "exclusive", "funder")
 }
 
-func (f *discountFlags) takesSomethingOff() bool {
-	return f.Percent != 0 || f.AmountOff != "" || f.Price != "" || f.Buy != 0 || f.Get != 0 || len(f.GiftTag) > 0 || f.FreeShipping
+// takesSomethingOff reports whether the flags name a benefit. It also does if they cannot be read, so that their error shows.
+func (f *discountFlags) takesSomethingOff(currency string) bool {
+	d, err := f.amend(nil, currency)
+	return err != nil || discount.HasBenefit(d)
 }
 
-// applyTo returns a copy of a discount, which may be nil, with the terms that the flags name.
+// applyTo is like amend, and rejects a discount that cannot be priced.
 func (f *discountFlags) applyTo(current *cofferv1.Discount, currency string) (*cofferv1.Discount, error) {
+	d, err := f.amend(current, currency)
+	if err != nil {
+		return nil, err
+	}
+	if err := launch.CheckDiscount(d); err != nil {
+		return nil, cli.Usage(err)
+	}
+	return d, nil
+}
+
+// amend returns a copy of a discount, which may be nil, with the terms that the flags name.
+func (f *discountFlags) amend(current *cofferv1.Discount, currency string) (*cofferv1.Discount, error) {
 	d := &cofferv1.Discount{}
 	proto.Merge(d, current)
 
@@ -121,7 +135,7 @@ func (f *discountFlags) applyTo(current *cofferv1.Discount, currency string) (*c
 	}
 	cli.SetIf(f.given["funder"], &d.Funders, funders)
 
-	if err := cmp.Or(invalid, tiersErr, launch.CheckDiscount(d)); err != nil {
+	if err := cmp.Or(invalid, tiersErr); err != nil {
 		return nil, cli.Usage(err)
 	}
 	return d, nil
@@ -175,13 +189,17 @@ func parseTiers(steps []string, currency string) (tiers []*cofferv1.DiscountTier
 func parseMinimums(tier *cofferv1.DiscountTier, text, currency string) (err error) {
 	for minimum := range strings.SplitSeq(text, "+") {
 		count, isUnits := strings.CutSuffix(strings.TrimSuffix(minimum, "s"), "unit")
+		if isUnits {
+			tier.MinimumUnits, err = strconv.ParseInt(strings.TrimSpace(count), 10, 64)
+		} else {
+			tier.MinimumMinor, err = terminal.ParseMajor("--tier", minimum, currency)
+		}
 
-		if !isUnits {
-			if tier.MinimumMinor, err = terminal.ParseMajor("--tier", minimum, currency); err != nil {
-				return err
-			}
-		} else if tier.MinimumUnits, err = strconv.ParseInt(strings.TrimSpace(count), 10, 64); err != nil {
+		if err != nil && isUnits {
 			return fmt.Errorf("--tier has the minimum %.40q (allowed: a whole number of units, such as 12units)", minimum)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil

@@ -31,7 +31,7 @@ func (b *budgetCreate) Check(given map[string]bool) error {
 		return errors.New("to launch a campaign, pass --funds with an amount")
 	case b.Region != "":
 		return errors.New("--funds cannot be used with --region; create the campaign in each region, and then fund it once")
-	case given["code"] && !b.takesSomethingOff():
+	case given["code"] && !b.takesSomethingOff(b.Currency):
 		return errors.New("pass --code together with a discount: --percent, --amount-off, --price, --buy and --get, --gift-tag, or --free-shipping")
 	case given["code"] && b.Code == "":
 		return errors.New("--code is empty; pass a code, or leave the flag out")
@@ -43,7 +43,7 @@ func (b *budgetCreate) Check(given map[string]bool) error {
 
 // discount returns the discount of the new campaign, or nil if the flags leave all its terms at their defaults.
 func (b *budgetCreate) discount() (*cofferv1.Discount, error) {
-	hasTerms := b.takesSomethingOff() || b.Combines || b.Automatic || b.givesConditions()
+	hasTerms := b.takesSomethingOff(b.Currency) || b.Combines || b.Automatic || b.givesConditions()
 	if !hasTerms {
 		return nil, nil
 	}

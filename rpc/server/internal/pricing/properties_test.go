@@ -13,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
 var (
@@ -233,5 +234,224 @@ func TestAnyRejectedBenefitLeavesNoTrace(t *testing.T) {
 		}
 		b.own = b.own[1:]
 		expectMessage(t, "the hold after a rejected discount", c.Price().Hold, b.cart(t).Price().Hold)
+	})
+}
+
+func forAnySale(t *testing.T, property func(*rapid.T, sale)) {
+	seeded.Check(t, func(t *rapid.T) {
+		for range 5 {
+			b := drawBasket(t)
+			s := sale{lines: b.lines, own: b.own[:min(len(b.own), 1)], tags: someTags.Draw(t, "the cart's tags")}
+			for _, d := range s.own {
+				d.Exclusive = sometimes(t, "is exclusive")
+			}
+			for _, l := range s.lines {
+				l.Tags = someTags.Draw(t, "tags")
+			}
+			for i := range rapid.IntRange(1, 5).Draw(t, "promotions") {
+				s.promotions = append(s.promotions, promo{fmt.Sprint("P", i), drawTerms(t)})
+			}
+			t.Logf("the sale: %v %v %v %v", s.lines, s.tags, s.own, s.promotions)
+			property(t, s)
+		}
+	})
+}
+
+func TestAnySaleAddsUp(t *testing.T) {
+	forAnySale(t, func(t *rapid.T, s sale) { checkSums(t, s.lines, s.cart(t).Price()) })
+}
+
+func TestAnyLineHasOneDiscountThatDoesNotCombine(t *testing.T) {
+	forAnySale(t, func(t *rapid.T, s sale) {
+		p := s.cart(t).Price()
+
+		all, sole, bundles, isExclusive, codes := map[int]int{}, map[int]int{}, map[int]int{}, map[int]bool{}, 0
+		for _, l := range p.stack.layers {
+			if l.terms == nil { // the shop's own discount
+				for line := range p.draft.own.open {
+					isExclusive[line] = l.exclusive && l.goods.lines.has(p.draft.originOf(line))
+					if isExclusive[line] {
+						all[line]++
+					}
+				}
+				continue
+			}
+
+			for line := range l.goods.lines.union(l.shipping.lines).all() {
+				all[line]++
+				if !l.terms.GetCombines() {
+					sole[line]++
+				}
+				if discount.IsBundle(l.terms) && l.goods.lines.has(line) {
+					bundles[line]++
+				}
+				isExclusive[line] = isExclusive[line] || l.terms.GetExclusive()
+
+				if sole[line] > 1 || bundles[line] > 1 || isExclusive[line] && all[line] > 1 {
+					t.Fatalf("line %d has %d discounts, of which %d do not combine and %d are bundles, in %s", line, all[line], sole[line], bundles[line], held(p))
+				}
+			}
+
+			if l.Code != "" && !l.terms.GetCombines() {
+				codes++
+			}
+		}
+		if codes > 1 {
+			t.Fatalf("the cart holds %d codes that do not combine: %s", codes, held(p))
+		}
+	})
+}
+
+func TestOrderOfTypingChangesNoPrice(t *testing.T) {
+	forAnySale(t, func(t *rapid.T, s sale) {
+		first := s.cart(t).Price()
+
+		s.promotions = rapid.Permutation(s.promotions).Draw(t, "order")
+		expectMessage(t, "the hold", s.cart(t).Price().Hold, first.Hold)
+	})
+}
+
+// everyPlan applies each plan that a choice is to try, and skips none. It returns the first stack that saves most.
+func everyPlan(d *draft) stack {
+	best := d.own
+	try := func(promotions []*promotion, parts []*part) {
+		s, unable := d.apply(d.makePlan(oncePerCampaign(promotions), order{parts: parts}))
+		for unable != nil {
+			promotions = without(promotions, unable.Benefit)
+			s, unable = d.apply(d.makePlan(oncePerCampaign(promotions), order{parts: parts}))
+		}
+		if d.costOf(s.open) < d.costOf(best.open) {
+			best = s
+		}
+	}
+
+	fitting := filter(d.promotions, func(p *promotion) bool { return p.fits() && !p.sitsOut })
+	codes := filter(fitting, (*promotion).isSoleCode)
+	slices.SortFunc(codes, func(a, b *promotion) int { return strings.Compare(a.budget, b.budget) })
+
+	tryOrders := func(promotions []*promotion) {
+		parts := competingParts(promotions)
+
+		try(promotions, parts)
+		for _, t := range parts {
+			front, back := filter(parts, func(o *part) bool { return o.of == t.of }), filter(parts, func(o *part) bool { return o.of != t.of })
+			try(promotions, slices.Concat(front, back))
+		}
+	}
+
+	try(filter(fitting, func(p *promotion) bool { return !p.isSoleCode() }), nil)
+	for _, code := range slices.Concat([]*promotion{nil}, codes) {
+		promotions := filter(fitting, func(p *promotion) bool { return p == code || !p.isSoleCode() })
+		tryOrders(promotions)
+
+		if slices.ContainsFunc(promotions, func(p *promotion) bool { return p.terms.GetCombines() }) {
+			tryOrders(filter(promotions, func(p *promotion) bool { return !p.automatic || !p.terms.GetExclusive() }))
+		}
+	}
+	for _, p := range fitting {
+		try([]*promotion{p}, p.parts)
+	}
+	return best
+}
+
+func TestSkippedPlansChangeNoPrice(t *testing.T) {
+	forAnySale(t, func(t *rapid.T, s sale) {
+		c := s.cart(t)
+		for _, b := range c.benefits {
+			if b.terms != nil && sometimes(t, "is short") {
+				b.ceiling = amounts.Draw(t, "ceiling")
+			}
+		}
+
+		p := c.Price()
+		want, keyOf := everyPlan(p.draft), func(l layer) string { return l.key }
+		expect(t, "what the lines cost", p.stack.open, want.open)
+		expect(t, "the discounts", each(p.stack.layers, keyOf), each(want.layers, keyOf))
+	})
+}
+
+func dueOf(p *Priced) int64 { return p.Hold.GetTotalMinor() - sum(lineDiscounts(p)) }
+
+func TestNoCartCostsMoreThanWithItsBestSingleDiscount(t *testing.T) {
+	forAnySale(t, func(t *rapid.T, s sale) {
+		// A gift is given even where paying for it would be cheaper, and keeps its units from other gifts.
+		s.promotions = filter(s.promotions, func(p promo) bool { return !discount.IsGift(p.terms) })
+		p := s.cart(t).Price()
+
+		// Each cut may round a unit down, and move a share to a line with another tax.
+		rounding := 4 * int64(len(p.draft.cuts.origins))
+
+		for _, single := range s.promotions {
+			alone := s
+			alone.promotions = []promo{single}
+			if due := dueOf(alone.cart(t).Price()); due < dueOf(p)-rounding {
+				t.Fatalf("the cart costs %d with %s, and %d with only %s", dueOf(p), held(p), due, single.campaign)
+			}
+		}
+	})
+}
+
+func TestAnyBundleGivesItsCheapestUnits(t *testing.T) {
+	forAnySale(t, func(t *rapid.T, s sale) {
+		bundle := &terms{Buy: rapid.Uint32Range(1, 3).Draw(t, "buy"), Get: rapid.Uint32Range(1, 3).Draw(t, "get")}
+
+		var each []*big.Rat
+		for _, l := range s.lines {
+			if n := max(1, l.GetQuantity()); isGoods(l) && takesDiscounts(l) && l.GetPriceMinor() > 0 {
+				each = append(each, slices.Repeat([]*big.Rat{big.NewRat(l.GetPriceMinor(), n)}, int(n))...)
+			}
+		}
+		slices.SortFunc(each, (*big.Rat).Cmp)
+
+		want := new(big.Rat)
+		for _, price := range each[:len(each)/int(bundle.GetBuy()+bundle.GetGet())*int(bundle.GetGet())] {
+			want.Add(want, price)
+		}
+
+		p := sale{lines: s.lines, promotions: []promo{{"A", bundle}}}.cart(t).Price()
+		expect(t, "the discount", heldOf(p, "coupon:"), floor(want))
+	})
+}
+
+// holdWithin prices a cart until each of its promotions has the funds. It returns what the campaigns then hold.
+func holdWithin(t *rapid.T, c *Cart, funds map[string]int64) (p *Priced, holds map[string]int64) {
+	for range 100 {
+		p, holds = c.Price(), map[string]int64{}
+
+		var lacking []string
+		for _, b := range p.Hold.GetBenefits() {
+			holds[b.GetBudget()] = b.GetAmountMinor()
+			if most, limited := funds[b.GetBudget()]; limited && b.GetAmountMinor() > most {
+				lacking = append(lacking, b.GetBenefitKey())
+			}
+		}
+
+		if len(lacking) == 0 {
+			return p, holds
+		}
+		if !p.Reject(rejectionOf(ledger.InsufficientBudget, lacking...)) {
+			t.Fatalf("the rejection of %v fails the cart", lacking)
+		}
+	}
+	t.Fatalf("the rounds do not end")
+	return nil, nil
+}
+
+// After a first hold, other carts take all that the campaigns have left.
+func TestAnyCartKeepsItsHoldsInASellOut(t *testing.T) {
+	forAnySale(t, func(t *rapid.T, s sale) {
+		funds := map[string]int64{}
+		for _, p := range s.promotions {
+			if sometimes(t, "is short") {
+				funds[p.campaign] = amounts.Draw(t, "funds") - 1
+			}
+		}
+		first, holds := holdWithin(t, s.cart(t), funds)
+
+		for _, p := range s.promotions {
+			funds[p.campaign] = holds[p.campaign]
+		}
+		reload, _ := holdWithin(t, s.cart(t), funds)
+		expect(t, "the holds after a reload", held(reload), held(first))
 	})
 }
