@@ -149,7 +149,8 @@ type Budget struct {
 	// Codeless is set for a wallet that has never had a code, and so is no gift card. Wallets that were created before
 	// format 11 never have it.
 	Codeless bool
-	// Revoked is set for a gift card whose codes are all revoked. It pays nothing, even for a call that names its wallet.
+	// Revoked is set for a gift card whose codes are all revoked, or held by erased customers. It pays nothing, even for a
+	// call that names its wallet.
 	Revoked bool
 	// SoldWith is the order that has bought a gift card, if its sale has named one. FrozenUnpaid is set while the freeze that
 	// stands is that order's.

@@ -48,7 +48,8 @@ func unlessCardRevoked(v *View, a *Attempt, d Decision) Decision {
 func (b *Budget) refuseRevoked() *Rejection {
 	return &Rejection{
 		Code: CodeRefused, CodeReason: CodeRevoked, Field: "wallet", Value: b.ID.String(),
-		Message: "is a gift card whose codes are all revoked", Instead: "pay in another way, or give the card a new code (coffer card replace)",
+		Message: "is a gift card whose codes are all revoked, or whose customer is erased",
+		Instead: "pay in another way, or give the card a new code (coffer card replace)",
 	}
 }
 

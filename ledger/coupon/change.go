@@ -14,6 +14,8 @@ type Change struct {
 	// A zero time removes the bound.
 	Starts, Ends *time.Time
 	Payload      *string
+	// ExpectedPayload is the payload that the caller has read. It is a condition, and is not stored.
+	ExpectedPayload *string
 	// Paused applies to codes and batches, and NoClaims only to batches.
 	Paused, NoClaims *bool
 	// Exceptions are as for [ledger.Limit.SetExceptions].
@@ -45,6 +47,9 @@ func (ch *Change) Apply(now time.Time, old *Code) (*Code, *ledger.Rejection) {
 	set(&c.Payload, ch.Payload)
 	set(&c.Paused, ch.Paused)
 	c.Starts = c.Starts.UTC().Truncate(time.Millisecond)
+	if ch.Starts != nil && c.beginsBefore(c.Starts) {
+		c.Assigned, c.Noticed = c.Starts, false
+	}
 	if ch.Ends != nil {
 		c.setEnd(now, ch.Ends.UTC().Truncate(time.Millisecond))
 	}
@@ -72,12 +77,21 @@ func (ch *Change) checkAllowed(c *Code) *ledger.Rejection {
 		return c.illegal("is revoked", "create a new code")
 	case c.Successor != "":
 		return c.illegal("has ended, and its text was reused", "change code "+c.Successor)
+	case ch.overwritesPayload(c):
+		return c.illegal("has got another payload since it was read", "read the code again, and repeat the change")
 	case c.Kind == GiftCard && ch.Ends != nil && c.Expires().IsZero():
 		return c.illegal("is a gift card, which ends with its balance", "extend the card (coffer card extend)")
 	case c.BatchPaused && !c.Paused && ch.Paused != nil && !*ch.Paused:
 		return c.illegal("is paused with its batch", "resume batch "+c.Batch)
 	}
 	return nil
+}
+
+// overwritesPayload reports whether the change would undo another. Ana reads 25 % and sends 30 %, while Ben adds a minimum of
+// 80.00, which her payload lacks.
+func (ch *Change) overwritesPayload(c *Code) bool {
+	isRepeat := ch.Payload != nil && *ch.Payload == c.Payload
+	return ch.ExpectedPayload != nil && *ch.ExpectedPayload != c.Payload && !isRepeat
 }
 
 func (c *Code) illegal(message, instead string) *ledger.Rejection {

@@ -140,6 +140,27 @@ func (c *Code) assignAt(now time.Time, budget *ledger.Budget) {
 	}
 }
 
+// Following returns c, or a copy whose ValidFor runs from the start of its campaign, if that has moved since c got its holder.
+// Either may be nil. A code whose expiry is recorded stays expired.
+//
+// A coupon for 7 days is claimed for a sale that starts on the 11th, which is then put off to the 25th. Its days move along.
+func (c *Code) Following(campaign *ledger.Budget) *Code {
+	if c == nil || campaign == nil || !c.beginsBefore(campaign.Policy.Starts) {
+		return c
+	}
+
+	moved := *c
+	moved.Assigned, moved.Noticed = campaign.Policy.Starts, false
+	return &moved
+}
+
+// CountsDays reports whether c is a live coupon whose ValidFor has a beginning.
+func (c *Code) CountsDays() bool {
+	return c.Kind != GiftCard && c.State.Live() && c.ValidFor > 0 && !c.Assigned.IsZero()
+}
+
+func (c *Code) beginsBefore(start time.Time) bool { return c.CountsDays() && c.Assigned.Before(start) }
+
 // Expires returns the code's expiry time, or zero if it has none yet.
 func (c *Code) Expires() time.Time {
 	if c.ValidFor <= 0 || c.Assigned.IsZero() {
@@ -170,6 +191,9 @@ func (c *Code) HolderIsErased() bool {
 	random, erased := strings.CutPrefix(c.Holder, ErasedHolderPrefix)
 	return erased && len(random) >= erasedHolderRandom
 }
+
+// IsWithdrawn reports whether the code can never pay again, whatever its terms and its funds.
+func (c *Code) IsWithdrawn() bool { return c.State == Revoked || c.HolderIsErased() }
 
 // erasedHolderRandom is the least length of the random part, which tells it from a customer such as "erased-7".
 const erasedHolderRandom = 26

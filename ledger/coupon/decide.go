@@ -39,6 +39,8 @@ type ClaimRequest struct {
 	Claim
 	// LacksFunds says that the budget was never funded, or has spent all its funds. A repeated claim is still answered.
 	LacksFunds bool
+	// FundsUnread, if not nil, says why the funds are unknown. It too stops only a new claim.
+	FundsUnread *ledger.Rejection
 }
 
 // Check validates the request's fields.
@@ -63,6 +65,9 @@ func CheckClaimable(now time.Time, b *ledger.Budget) *ledger.Rejection {
 // Assign returns a copy of c with the request's customer as its holder. The code c is in stock, or nil if the stock is
 // empty. earlierClaims is the number of codes that the customer has already claimed from the budget.
 func Assign(now time.Time, r *ClaimRequest, c *Code, budget *ledger.Budget, earlierClaims int) (*Code, *ledger.Rejection) {
+	if r.FundsUnread != nil {
+		return nil, r.FundsUnread
+	}
 	if r.LacksFunds {
 		return nil, &ledger.Rejection{
 			Code: ledger.InsufficientBudget, Field: "budget", Value: r.Budget.String(),

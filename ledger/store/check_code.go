@@ -231,6 +231,7 @@ func (b *batch) checkCode(c ledger.Command, want ledger.CodeType, count UseCount
 	}
 	check.Currency, check.Available = c.Currency, max(0, before.Total.Available+own)
 	check.CampaignDiscount, check.CampaignEnds = before.Policy.Discount, before.Policy.Ends
+	check.Code = check.Code.Following(&before.Budget)
 	code := check.Code
 	if !code.StateAt(b.now).Live() || code.Suspended() || before.State != ledger.BudgetOpen {
 		check.Available = held // the order keeps its hold, but cannot raise it

@@ -86,7 +86,7 @@ func (m *importer) noteChangedCard(code *coupon.Code) {
 	}
 
 	wallet, _ := m.books.Cached(code.Budget)
-	if wallet != nil && wallet.Revoked != (code.State == coupon.Revoked) {
+	if wallet != nil && wallet.Revoked != code.IsWithdrawn() {
 		m.changedCards = append(m.changedCards, code.Budget)
 	}
 }

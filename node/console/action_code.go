@@ -131,7 +131,7 @@ func (v *visit) codeChange(c *cofferv1.Coupon, b *cofferv1.Budget) (m *cofferv1.
 	if v.editedDiscount() {
 		own := launch.OwnPayload(c.GetTerms())
 		payload, err := v.changedPayload(own, b)
-		m.Payload = &payload
+		m.ExpectedPayload, m.Payload = &own, &payload
 		changes = append(changes, change{"Discount", codeDiscountText(own, b), codeDiscountText(payload, b)})
 		errs = append(errs, err)
 	}

@@ -238,8 +238,12 @@ func (s *couponService) claim(ctx context.Context, reqs ...coupon.ClaimRequest) 
 		}
 	}
 
-	for i, lacksFunds := range s.memory.LackFunds(ctx, tenantOf(ctx), campaigns) {
-		valid[i].LacksFunds = lacksFunds
+	lack, errs := s.memory.LackFunds(ctx, tenantOf(ctx), campaigns)
+	for i, req := range valid {
+		req.LacksFunds = lack[i]
+		if errs[i] != nil {
+			req.FundsUnread = convert.RejectionOf(errs[i])
+		}
 	}
 	return s.codes.Claim(ctx, reqs...)
 }

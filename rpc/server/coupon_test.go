@@ -2,11 +2,14 @@ package server
 
 import (
 	"maps"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
@@ -47,5 +50,27 @@ func TestListCustomerCodesByRole(t *testing.T) {
 		if !maps.Equal(got, c.want) {
 			t.Errorf("%s gets %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+func TestClaimFailsIfTheFundsCannotBeRead(t *testing.T) {
+	w := newEnv(t)
+	w.store.Must(ledger.Command{Op: ledger.OpUnfreeze, Budget: spring, ID: "unfreeze"})
+
+	stock := coupon.Code{Budget: spring, ID: "stock", Text: "APP-7K2M-9QXD", Kind: coupon.Unique, State: coupon.InStock, Version: 1}
+	stock.Uses, stock.ClaimLimit = 1, 1
+	w.store.Tamper(func(tx kv.Tx) { schema.Codes.Put(w.store.Keys, tx, nil, &stock) })
+
+	bucket := w.store.Rows(w.store.Keys.BucketsOf(spring))[0]
+	w.store.Set(bucket.Key, []byte{0xff})
+
+	claim := &cofferv1.ClaimCodeRequest{Budget: spring.String(), Customer: "ann", IdempotencyKey: "k"}
+	if res, err := w.client(t).ClaimCode(t.Context(), claim); err == nil || !strings.Contains(err.Error(), string(ledger.Corrupt)) {
+		t.Errorf("the claim gets %v and the error %v, want %s", res, err, ledger.Corrupt)
+	}
+
+	w.store.Set(bucket.Key, bucket.Value)
+	if res, err := w.client(t).ClaimCode(t.Context(), claim); err != nil || res.GetReplayed() {
+		t.Errorf("its repeat gets %v and the error %v, want a new coupon", res, err)
 	}
 }

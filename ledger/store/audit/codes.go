@@ -47,8 +47,8 @@ func (a *audit) visitCode(r kv.Reader, c *coupon.Code, f *findings) error {
 	if b := c.Budget; c.Claim.Key != "" {
 		claims = r.Range(schema.CodesByHolder.Prefix(a.s.keys, b.Tenant, c.Holder, b.Funder, b.Key, c.Claim.Key).All(), kv.RangeOptions{Limit: 2})
 	}
-	isUnrevokedCard := c.Kind == coupon.GiftCard && c.State != coupon.Revoked
-	if budget := a.s.keys.Budget(c.Budget); f.firstVisit(budget) || isUnrevokedCard {
+	isValidCard := c.Kind == coupon.GiftCard && !c.IsWithdrawn()
+	if budget := a.s.keys.Budget(c.Budget); f.firstVisit(budget) || isValidCard {
 		raw, ok, err := r.Get(budget).Wait()
 		if err != nil {
 			return err
@@ -58,7 +58,7 @@ func (a *audit) visitCode(r kv.Reader, c *coupon.Code, f *findings) error {
 			f.add(checkParentExists, "%s belongs to budget %s, which does not exist", describe(schema.Codes, c), c.Budget)
 		} else if b, err := schema.DecodeBudget(c.Budget, raw); err == nil && b.Codeless {
 			f.add(checkCodes, "%s belongs to wallet %s, whose row says that it has no code", describe(schema.Codes, c), c.Budget)
-		} else if err == nil && b.Revoked && isUnrevokedCard {
+		} else if err == nil && b.Revoked && isValidCard {
 			f.add(checkCodes, "%s belongs to wallet %s, whose row says that all its codes are revoked", describe(schema.Codes, c), c.Budget)
 		}
 	}

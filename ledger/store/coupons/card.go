@@ -32,7 +32,7 @@ func CodesOfCard(keys *schema.Keys, r kv.Reader, wallet ledger.BudgetID) ([]coup
 	return schema.Codes.ResolveAll(keys, r, entries)
 }
 
-// CurrentCard returns the newest code of a wallet that is not revoked, or else its newest. It returns nil if the wallet
+// CurrentCard returns the newest code of a wallet that is not withdrawn, or else its newest. It returns nil if the wallet
 // is no gift card.
 func (s *Store) CurrentCard(r kv.Reader, wallet ledger.BudgetID) (*View, error) {
 	codes, err := CodesOfCard(s.keys, r, wallet)
@@ -50,8 +50,8 @@ func (s *Store) CurrentCard(r kv.Reader, wallet ledger.BudgetID) (*View, error) 
 }
 
 func supersedes(a, b *coupon.Code) bool {
-	if (a.State == coupon.Revoked) != (b.State == coupon.Revoked) {
-		return b.State == coupon.Revoked
+	if a.IsWithdrawn() != b.IsWithdrawn() {
+		return b.IsWithdrawn()
 	}
 	return a.Created.After(b.Created)
 }

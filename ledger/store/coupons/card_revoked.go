@@ -47,7 +47,7 @@ func readChangedMark(keys *schema.Keys, r kv.Reader, id ledger.BudgetID) (*ledge
 		return nil, err
 	}
 
-	revoked := allRevoked(codes)
+	revoked := allWithdrawn(codes)
 	if wallet.Revoked == revoked {
 		return nil, nil
 	}
@@ -55,9 +55,9 @@ func readChangedMark(keys *schema.Keys, r kv.Reader, id ledger.BudgetID) (*ledge
 	return wallet, nil
 }
 
-// allRevoked reports whether the result of [CodesOfCard] is that of a gift card whose codes are all revoked.
-func allRevoked(codes []coupon.Code) bool {
+// allWithdrawn reports whether the result of [CodesOfCard] is that of a gift card whose codes are all withdrawn.
+func allWithdrawn(codes []coupon.Code) bool {
 	isComplete := len(codes) < maxWalletCodes
-	isUnrevoked := func(c coupon.Code) bool { return c.State != coupon.Revoked }
-	return len(codes) > 0 && isComplete && !slices.ContainsFunc(codes, isUnrevoked)
+	mayPay := func(c coupon.Code) bool { return !c.IsWithdrawn() }
+	return len(codes) > 0 && isComplete && !slices.ContainsFunc(codes, mayPay)
 }

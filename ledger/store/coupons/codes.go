@@ -64,6 +64,9 @@ type View struct {
 	CampaignDiscount string
 	// CampaignEnds is when that campaign ends, or zero.
 	CampaignEnds time.Time
+
+	// lapsedAt is the time of the view if the code's days have run out, and its row does not say so yet.
+	lapsedAt time.Time
 }
 
 // Create creates a code. If the same request created it before, replayed is true.
@@ -200,8 +203,18 @@ func (s *Store) Expire(ctx context.Context, tenant string, n int) (int, error) {
 		if err != nil {
 			return err
 		}
+		campaigns, err := db.Gather(tx.Snapshot(), due, s.campaignOfDays)
+		if err != nil {
+			return err
+		}
+
 		expired = 0
 		for i := range due {
+			if moved := due[i].Following(campaigns[i]); moved != &due[i] {
+				schema.Codes.Put(s.keys, tx, &due[i], moved)
+				continue
+			}
+
 			next, note := coupon.ProcessExpiry(now, due[i], used[i])
 			schema.Codes.Put(s.keys, tx, &due[i], next)
 			if note != "" {
@@ -254,6 +267,9 @@ func (s *Store) view(r kv.Reader, now time.Time, c *coupon.Code) (*View, error) 
 func (s *Store) viewUses(r kv.Reader, now time.Time, c *coupon.Code) (v *View, err error) {
 	v = &View{Code: *c}
 	v.State = c.StateAt(now)
+	if v.State == coupon.Expired && c.CountsDays() {
+		v.lapsedAt = now
+	}
 	if c.Kind == coupon.GiftCard {
 		return v, s.viewCard(r, now, v)
 	}

@@ -15,9 +15,28 @@ func inherits(c *coupon.Code) bool { return c.Kind != coupon.GiftCard }
 
 // follow adds to the view of a coupon what it takes from its campaign.
 func (v *View) follow(campaign *ledger.Budget) {
-	if inherits(&v.Code) {
-		v.CampaignDiscount, v.CampaignEnds = campaign.Policy.Discount, campaign.Policy.Ends
+	if !inherits(&v.Code) {
+		return
 	}
+	v.CampaignDiscount, v.CampaignEnds = campaign.Policy.Discount, campaign.Policy.Ends
+
+	if v.lapsedAt.IsZero() {
+		v.Code = *v.Following(campaign)
+		return
+	}
+
+	// The campaign's start may put off an expiry that is not recorded yet.
+	v.State = coupon.Active
+	v.Code = *v.Following(campaign)
+	v.State = v.StateAt(v.lapsedAt)
+}
+
+// campaignOfDays reads the campaign of a code whose days follow that campaign's start. It returns nil for any other code.
+func (s *Store) campaignOfDays(r kv.Reader, c coupon.Code) (*ledger.Budget, error) {
+	if !c.CountsDays() {
+		return nil, nil
+	}
+	return s.readBudget(r, c.Budget)
 }
 
 func (s *Store) readBudget(r kv.Reader, id ledger.BudgetID) (*ledger.Budget, error) {

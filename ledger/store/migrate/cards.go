@@ -15,18 +15,18 @@ import (
 // EndHolds releases the holds of a revoked gift card, in transactions of its own.
 type EndHolds func(ctx context.Context, wallet ledger.BudgetID) error
 
-// markRevokedCards marks the gift cards whose codes were all revoked before format 11.
+// markRevokedCards marks the gift cards whose codes were all revoked, or their holders erased, before format 11.
 func (m *Migration) markRevokedCards(tx kv.Tx, rows []kv.KeyValue) error {
 	mayBeUnmarked := func(b *ledger.Budget) bool { return !b.Codeless && !b.Revoked }
 
 	// A card that is not found here gets its mark from the command that revokes it.
 	wallets := m.selectWallets(rows, mayBeUnmarked)
-	hasRevokedCode, err := db.Gather(tx.Snapshot(), wallets, func(r kv.Reader, id ledger.BudgetID) (bool, error) {
+	hasWithdrawnCode, err := db.Gather(tx.Snapshot(), wallets, func(r kv.Reader, id ledger.BudgetID) (bool, error) {
 		codes, err := coupons.CodesOfCard(m.keys, r, id)
 		if schema.IsCorrupt(err) { // for the audit to report
 			return false, nil
 		}
-		return slices.ContainsFunc(codes, isRevoked), err
+		return slices.ContainsFunc(codes, isWithdrawn), err
 	})
 	if err != nil {
 		return err
@@ -34,14 +34,14 @@ func (m *Migration) markRevokedCards(tx kv.Tx, rows []kv.KeyValue) error {
 
 	var cards []ledger.BudgetID
 	for i, id := range wallets {
-		if hasRevokedCode[i] {
+		if hasWithdrawnCode[i] {
 			cards = append(cards, id)
 		}
 	}
 	return coupons.MarkRevokedCards(tx, m.db, cards...)
 }
 
-func isRevoked(c coupon.Code) bool { return c.State == coupon.Revoked }
+func isWithdrawn(c coupon.Code) bool { return c.IsWithdrawn() }
 
 // selectWallets returns the readable wallets of a page of budgets that satisfy match.
 func (m *Migration) selectWallets(rows []kv.KeyValue, match func(*ledger.Budget) bool) (wallets []ledger.BudgetID) {

@@ -46,6 +46,10 @@ func (r *run) anonymizeCode(c *coupon.Code) finding {
 	if c.Claim.Key != "" {
 		c.Claim.Key = ledger.ErasedAttribute
 	}
+
+	if c.Kind == coupon.GiftCard {
+		return finding{kind: KindCode, card: c.Budget}
+	}
 	return finding{kind: KindCode}
 }
 

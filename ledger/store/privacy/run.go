@@ -11,6 +11,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
@@ -79,6 +80,8 @@ type change struct {
 	order string
 	// totals lists the totals of wallets that the change outdates.
 	totals []charges.Leaf
+	// card, if set, is the wallet of a gift card that the change may stop.
+	card ledger.BudgetID
 }
 
 // errStepEnded interrupts a stage, which the next step resumes at the task's cursor.
@@ -189,6 +192,7 @@ func (r *run) apply(ctx context.Context, s stage, keys [][]byte) error {
 func (r *run) applyAtOnce(ctx context.Context, s stage, keys [][]byte) error {
 	return r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		var changed uint64
+		var cards []ledger.BudgetID
 		err := db.Interleave(tx, len(keys), func(rd kv.Reader, i int) error {
 			value, ok, err := rd.Get(keys[i]).Wait()
 			if err != nil || !ok {
@@ -200,6 +204,9 @@ func (r *run) applyAtOnce(ctx context.Context, s stage, keys [][]byte) error {
 			}
 			c.write(tx)
 			changed++
+			if !c.card.IsZero() {
+				cards = append(cards, c.card)
+			}
 			if err := charges.Forget(tx, rd, r.db, c.totals); err != nil {
 				return err
 			}
@@ -209,6 +216,9 @@ func (r *run) applyAtOnce(ctx context.Context, s stage, keys [][]byte) error {
 			return r.forgetRejections(tx, rd, c.order)
 		})
 		if err != nil || r.sweeps() {
+			return err
+		}
+		if err := coupons.MarkRevokedCards(tx, r.db, cards...); err != nil {
 			return err
 		}
 		return r.save(tx, *r.task, changed)

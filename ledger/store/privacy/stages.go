@@ -3,6 +3,7 @@ package privacy
 import (
 	"cmp"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -104,6 +105,8 @@ type finding struct {
 	kind, text string
 	// busy is set if the row still needs its data.
 	busy bool
+	// card is the wallet of a gift card that the edit may stop.
+	card ledger.BudgetID
 }
 
 // tableStage returns the stage for a declared table. edit anonymizes a row in place.
@@ -119,7 +122,7 @@ func tableStage[R any](name string, t *schema.Table[R], edit func(*run, *R) find
 			return nil, nil
 		}
 		_, id := t.Identify(next)
-		c := &change{Record: Record{cmp.Or(f.kind, t.Name), id, f.text}}
+		c := &change{Record: Record{cmp.Or(f.kind, t.Name), id, f.text}, card: f.card}
 		if f.busy {
 			r.wait("%s %s is unfinished", c.Kind, id)
 			return c, nil

@@ -158,7 +158,7 @@ func CodeBatchMessage(b *coupon.Batch) *cofferv1.CodeBatch {
 func CodeChangeOf(m *cofferv1.UpdateCodeRequest) (coupon.Change, *ledger.Rejection) {
 	ch := coupon.Change{
 		Uses: m.Uses, PerCustomer: m.UsesPerCustomer, Payload: m.Payload, Paused: m.Paused,
-		Exceptions: ExceptionsOf(m.GetExceptions()),
+		Exceptions: ExceptionsOf(m.GetExceptions()), ExpectedPayload: m.ExpectedPayload,
 	}
 	if m.GetForever() && m.EndTime != nil {
 		return ch, ledger.Invalid("forever", "true", "either forever or end_time", "cannot be combined with end_time")

@@ -74,8 +74,8 @@ func (f *discountFlags) currencyOf(c *cli.Context, budget string) (string, error
 	return res.GetBudget().GetCurrency(), err
 }
 
-// amendStored returns the payload that a stored code has once the flags apply. It keeps the terms that they do not name.
-func (f *discountFlags) amendStored(c *cli.Context, code codeArg) (string, error) {
+// amendStored returns the payload that a code has, and what the flags make of it. It keeps the terms that they do not name.
+func (f *discountFlags) amendStored(c *cli.Context, code codeArg) (stored, amended string, _ error) {
 	req := &cofferv1.GetCodeRequest{}
 	req.CodeId, req.Code = code.idOrText()
 
@@ -83,13 +83,15 @@ func (f *discountFlags) amendStored(c *cli.Context, code codeArg) (string, error
 		return s.GetCode(ctx, req)
 	})
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 
-	stored := launch.OwnPayload(res.GetCoupon().GetTerms())
+	stored = launch.OwnPayload(res.GetCoupon().GetTerms())
 	d, err := coupon.ParseDiscount(stored)
 	if err != nil && stored != "" {
-		return "", errors.New(`the code's payload is not a discount, and would be lost; first remove it with --payload ""`)
+		return "", "", errors.New(`the code's payload is not a discount, and would be lost; first remove it with --payload ""`)
 	}
-	return f.amend(c, d, res.GetCoupon().GetBudget())
+
+	amended, err = f.amend(c, d, res.GetCoupon().GetBudget())
+	return stored, amended, err
 }

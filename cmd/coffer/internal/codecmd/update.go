@@ -46,11 +46,11 @@ func (l *codeUpdate) Run(c *cli.Context) error {
 		StartTime: cli.OptionalTime(l.Starts), EndTime: cli.OptionalTime(l.Ends), Forever: l.Forever,
 	}
 	if l.isGiven() {
-		payload, err := l.amendStored(c, l.codeArg)
+		stored, amended, err := l.amendStored(c, l.codeArg)
 		if err != nil {
 			return err
 		}
-		req.Payload = &payload
+		req.ExpectedPayload, req.Payload = &stored, &amended
 	}
 	if l.Unlimited {
 		req.Uses = new(int64(coupon.Unlimited))

@@ -31,7 +31,7 @@
 //	as pat COMMAND                runs a command as a proposer
 //	as fay COMMAND                runs a command with the role finance
 //	repeat N COMMAND              runs a command with {n} from 1 to N
-//	meanwhile COMMAND             runs a command after the first transaction of the line above
+//	meanwhile COMMAND             runs a command after the first transaction of the line above, or before its UpdateCode
 //	apart                         lets no two campaigns share a transaction, so that meanwhile meets a pending change
 //	wait DURATION                 is like "clock advance", but no scanner runs
 //	expire [ORDER BENEFIT]        runs the expiry scanner once, or expires one hold

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -130,15 +131,24 @@ func (s *services) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Re
 	n := s.current
 	replies := n.exec.DoAll(ctx, cmds)
 
+	n.runInterlude()
+	return replies
+}
+
+func (n *node) runInterlude() {
 	if interlude := n.interlude; interlude != nil {
 		n.interlude = nil
 		interlude()
 	}
-	return replies
 }
 
 // RoundTrip serves a request of the command line without a network.
 func (s *services) RoundTrip(r *http.Request) (*http.Response, error) {
+	// An update of a code passes no executor, so its interlude comes before it.
+	if strings.HasSuffix(r.URL.Path, "/UpdateCode") {
+		s.current.runInterlude()
+	}
+
 	w := httptest.NewRecorder()
 	if s.current.person == "" {
 		s.api.ServeHTTP(w, r)

@@ -161,7 +161,7 @@ func (s *Codes) Evaluate(c *ledger.Command, v *ledger.View) error {
 	if row.Exists {
 		v.Code.Uses = row.counters(c.Attributes)
 	}
-	reason := excusingEnd(row.Value, v).Refusal(c, s.now)
+	reason := excusingEnd(row.Value.Following(v.Budget), v).Refusal(c, s.now)
 	replacesHold := c.Step != nil && c.Step.Continues != nil
 	if reason == "" && row.Value.Kind == coupon.GiftCard && !replacesHold && s.cardHasEnded(v) {
 		reason = ledger.CodeExpired
@@ -214,7 +214,7 @@ func (s *Codes) CheckHeld(tenant string, a *ledger.Attempt, v *ledger.View) erro
 	if code == nil {
 		return err
 	}
-	switch excusingEnd(code, v).StateAt(s.now) {
+	switch excusingEnd(code.Following(v.Budget), v).StateAt(s.now) {
 	case coupon.Revoked:
 		v.Code.Refusal = ledger.RefuseCode(ledger.CodeRevoked)
 	case coupon.Expired:

@@ -55,6 +55,8 @@ func OfCode(c *coupons.View, payer *store.Standing, now time.Time) cofferv1.Avai
 		return replaced
 	case c.State == coupon.Revoked:
 		return revoked
+	case c.State.Live() && c.HolderIsErased() && !c.UsedUp(c.Used):
+		return revoked
 	case c.State.Live() && c.Suspended():
 		return paused
 	case c.UsedUp(c.Used):

@@ -15,12 +15,13 @@ func (m *Memory) readFunds(ctx context.Context, id ledger.BudgetID) (*views.Budg
 	return budgets[0], nil
 }
 
-// LackFunds reports for each of some campaigns whether it was never funded, or has spent all its funds. It reports false
-// for a campaign that it cannot read, because the caller's own transaction then finds the cause.
-func (m *Memory) LackFunds(ctx context.Context, tenant string, campaigns []string) []bool {
-	lack := make([]bool, len(campaigns))
+// LackFunds reports for each of some campaigns whether it was never funded, or has spent all its funds. errs has the error
+// of each campaign that it cannot read.
+func (m *Memory) LackFunds(ctx context.Context, tenant string, campaigns []string) (lack []bool, errs []error) {
+	lack, errs = make([]bool, len(campaigns)), make([]error, len(campaigns))
 	for i, r := range m.recallEach(ctx, ofFunds, tenant, campaigns) {
-		if r.await(ctx) != nil {
+		errs[i] = r.await(ctx)
+		if errs[i] != nil {
 			continue
 		}
 
@@ -28,5 +29,5 @@ func (m *Memory) LackFunds(ctx context.Context, tenant string, campaigns []strin
 		left := r.funds.Total.Available + r.funds.Total.Reserved
 		lack[i] = left <= 0 && r.funds.Policy.Region == ""
 	}
-	return lack
+	return lack, errs
 }
