@@ -105,6 +105,9 @@ type Command struct {
 	Op Op
 	// CodeType is what Code must be. It is not part of the canonical request.
 	CodeType CodeType
+	// Stage, if not 0, makes Amount and Usage the totals of a Settle's charge. Currency and Attributes are then for the charge
+	// that it opens if nothing was held.
+	Stage Stage
 	// Attempt is the number of the reservation's attempt that the command acts on; 0 means 1.
 	Attempt uint32
 	// Key identifies the reservation of a command on an order.

@@ -14,6 +14,8 @@ type Caller struct {
 	Proposes bool
 	// Resent is set if the caller repeats a call that a restore has lost.
 	Resent bool
+	// LowersOnlyRecent is set on a total that may not lower a charge older than [RecentCharge].
+	LowersOnlyRecent bool
 }
 
 // Administrative operations can require approval but are not ledger commands, so no executor runs them. Their numbers

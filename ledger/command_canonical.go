@@ -78,6 +78,7 @@ var canonicalAdded = map[Op][]addedField{
 	OpCommit:  {{name: "quote.id"}, {name: "quote.rounding"}, {name: "quote.funders"}, {name: "quote.lines"}, {name: "increase", omitTrailing: true}},
 	OpCharge:  {{name: "attributes", omitTrailing: true}},
 	OpHold:    {{name: "attributes", omitTrailing: true}},
+	OpSettle:  {{name: "stage"}},
 	OpAdjust:  {{name: "quote.id"}, {name: "quote.rounding"}, {name: "quote.funders"}, {name: "quote.lines"}},
 	OpReclaim: {{name: "amount_minor", def: "0"}},
 	OpReverse: {{name: "lines"}},
@@ -184,6 +185,11 @@ func (c *Command) addedValues(buf *[8]string) []string {
 		values = c.Quote.canonical()
 	case OpCharge, OpHold:
 		values = []string{canonicalAttributes(c.Attributes)}
+	case OpSettle:
+		if c.Stage == 0 {
+			return nil
+		}
+		values = []string{c.Stage.String()}
 	case OpReclaim, OpRefund:
 		values = []string{itoa(c.Amount)}
 	case OpReverse:

@@ -27,6 +27,7 @@ const (
 	OmitsPriceOfLine
 	OmitsCodeTypeOfBenefit
 	OmitsLines
+	OmitsOperationID
 
 	// OmissionKinds is the number of kinds.
 	OmissionKinds
@@ -45,6 +46,8 @@ func (o Omission) Field() string {
 		return "code_type"
 	case OmitsLines:
 		return "lines"
+	case OmitsOperationID:
+		return "operation_id"
 	case OmitsPriceOfLine:
 		return fmt.Sprintf("lines[%d].price_minor", o.Item)
 	case OmitsCodeTypeOfBenefit:
@@ -89,6 +92,10 @@ func refuseOmitted(v *View, c *Command) *Rejection {
 	// Work of 30 would be billed as 0 for good.
 	case OmitsAmount:
 		return Required(c.Omitted.Field(), "the cost of the work, or 0 if it was free", "send the call again with the cost")
+
+	// Of three parts of 10, the second and the third would be taken for repeats.
+	case OmitsOperationID:
+		return Required(c.Omitted.Field(), "an ID for each partial settlement", "name each part (coffer charge settle --operation), or send totals (--stage)")
 
 	// As in RefuseOmittedInHold.
 	case OmitsCodeType:

@@ -78,6 +78,11 @@ func (c *Command) validateOrder() *Rejection {
 	if r := c.checkOptions(); r != nil {
 		return r
 	}
+	if c.Stage != 0 {
+		if r := c.validateTotal(); r != nil {
+			return r
+		}
+	}
 	switch c.Op {
 	case OpReserve, OpHold, OpCharge:
 		return c.validateOpening()

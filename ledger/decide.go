@@ -73,8 +73,21 @@ func decide(v *View, c *Command) Decision {
 func decideOnAttempt(v *View, c *Command) Decision {
 	a := v.Row.Attempt(c.Attempt)
 
-	// A retry gets its first answer, whatever has happened since. A refund of 4 that is sent twice returns 4, not 8.
 	receipt := a.receipt(c.Op, c.ID)
+	isVoided := receipt != nil && receipt.Void
+
+	// Each extension of a charge's hold counts from now, so only an ID tells a retry from the next one.
+	if c.Op == OpExtend && c.Key.IsCharge() && c.ID == "" && receipt != nil && !isVoided {
+		again := *c
+		again.ID = a.unusedID(OpExtend, "extension")
+		c, receipt = &again, nil
+	}
+
+	if followsTotals(c, a, receipt) && !isVoided {
+		return decideOnTotals(v, c, a)
+	}
+
+	// A retry gets its first answer, whatever has happened since. A refund of 4 that is sent twice returns 4, not 8.
 	if receipt != nil {
 		return replay(c, a, receipt)
 	}
@@ -116,6 +129,47 @@ func decideOnAttempt(v *View, c *Command) Decision {
 		}
 		return d
 	}
+}
+
+// followsTotals reports whether c is a total, or a command whose rule the totals of its attempt change. receipt is that of c,
+// or nil.
+func followsTotals(c *Command, a *Attempt, receipt *Receipt) bool {
+	if c.Stage != 0 {
+		return true
+	}
+
+	isNewSettlement := c.Op == OpSettle && (receipt == nil || receipt.Stage != 0)
+	return (isNewSettlement || c.Op == OpReclaimCharge) && a.StandingTotal() != nil
+}
+
+// decideOnTotals decides such a command. Its attempt may be nil.
+func decideOnTotals(v *View, c *Command, a *Attempt) Decision {
+	switch neverOpened := a == nil || a.State == StateNone || a.State == StateVoid; {
+	case neverOpened && c.mayOpen() && c.Stage == StageRunning:
+		return Decision{Result: Result{Key: c.Key, Attempt: c.Attempt, Budget: c.Budget, Outcome: Outcome{At: v.Now}, Replayed: true}}
+	case neverOpened:
+		return reject(attemptMissing(v.Row.Key, c.Attempt))
+	case a.neverHeld():
+		return illegalState(c, a, "RESERVED")
+	}
+	if r := checkBudgetHint(c, a); r != nil {
+		return reject(r)
+	}
+
+	switch {
+	case c.Op == OpReclaimCharge:
+		return reclaimTotal(v, c, a)
+	case c.Stage == 0:
+		return settleAfterTotal(v, c, a)
+	}
+
+	// A first total that cannot be billed at all, as from a revoked gift card, gets the case of a rejected settlement.
+	d := settleTotal(v, c, a)
+	isFirstBill := c.Stage != StageRunning && len(a.totals()) == 0
+	if d.Rejection != nil && isFirstBill && (d.Rejection.Code == CodeRefused || d.Rejection.Code == AttemptHoldsMoney) {
+		return recordUnpaid(v, c, a, d)
+	}
+	return d
 }
 
 func resultOf(c *Command, o Outcome, replayed bool) Result {

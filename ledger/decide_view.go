@@ -35,6 +35,10 @@ type View struct {
 	Limits []LimitView
 	// Code is the state of the command's coupon code. It is nil until a decision returns NeedCode.
 	Code *CodeView
+	// Correction is the row of the charge's [OrderKey.Correction]. It is nil until a decision returns NeedCorrection.
+	Correction *Reservation
+	// Raised is set if the store has format 11.
+	Raised bool
 	// Wallets is set if the budget is a wallet.
 	Wallets Wallets
 	// Scratch, if not nil, is overwritten with the Attempt and Entry of an accepted command, which saves allocating
@@ -87,6 +91,8 @@ const (
 	NeedLimits
 	// NeedCode requests the state of the command's coupon code.
 	NeedCode
+	// NeedCorrection requests View.Correction.
+	NeedCorrection
 )
 
 // Decision is the effect of a command, as values for the store to write.

@@ -27,6 +27,9 @@ func accept(v *View, c *Command, ch change) Decision {
 	}
 	scratch.attempt = ch.attempt
 	a := &scratch.attempt
+	if c.Op != OpExtend { // any other command ends the hold, or settles it in parts
+		a.Running = nil
+	}
 
 	if r := checkReceiptLimit(v, c, a); r != nil && !v.reclaiming { // collectUnpaid has its own limit
 		return reject(r)
@@ -84,7 +87,9 @@ func checkAddedUsage(v *View, c *Command, a *Attempt, counts []int64) *Rejection
 }
 
 // PassesLimits reports whether c counts against its limits even if they are exhausted. Limits stop only new work.
-func (c *Command) PassesLimits() bool { return c.Op == OpSettle || c.Op == OpReclaimCharge }
+func (c *Command) PassesLimits() bool {
+	return c.Op == OpSettle || c.Op == OpReclaimCharge || c.Op == OpExpire
+}
 
 // pay gives the entry of d its Seq and balances. For a wallet, it also decides which credits pay or return.
 func (v *View) pay(c *Command, d *Decision, rc *Receipt) (r *Rejection) {

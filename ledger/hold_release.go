@@ -75,6 +75,9 @@ func expire(v *View, c *Command, a *Attempt) Decision {
 			Message: fmt.Sprintf("attempt %d expires at %s", a.Number, formatTime(a.Expires)),
 		})
 	}
+	if c.Key.IsCharge() && v.Raised {
+		return expireCharge(v, c, a)
+	}
 	return endHold(v, c, a, EntryExpire, StateExpired)
 }
 

@@ -77,6 +77,9 @@ func resolve(v *View, c *Command) Decision {
 	if rc == nil && c.Target == OpCharge { // a void would forgive delivered work
 		rc = a.UnpaidCharge()
 	}
+	if rc == nil && c.Target == OpSettle && c.ID == "" { // the step of a total may be a charge, a release or a refund
+		rc = a.StandingTotal()
+	}
 	if rc == nil {
 		return voidTarget(v, c, a)
 	}

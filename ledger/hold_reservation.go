@@ -74,6 +74,8 @@ type Attempt struct {
 	Unpaid *UnpaidSettlement
 	// UnpaidParts holds the partial settlements before Unpaid.
 	UnpaidParts []UnpaidSettlement
+	// Running is the highest running total of a live hold, or nil.
+	Running *ChargeTotal
 	// RejectedCommits lists the late commits that its case is about, oldest first.
 	RejectedCommits []RejectedCommit
 	// Charge records which of a wallet's credits pay for the attempt, or is nil.
@@ -185,6 +187,9 @@ type Receipt struct {
 	Void bool
 	// Delivered is that of a Charge.
 	Delivered bool
+	// Stage, if not 0, says that the command was the step of a total, whose amount is Total and whose usage is Usage.
+	Stage Stage
+	Total int64
 	// ID is the payment, refund or operation ID.
 	ID string
 	// Request is the canonical form; empty on a VOID receipt.
@@ -240,6 +245,8 @@ type Outcome struct {
 	Seq    uint64
 	// Expired is the part of what returned to a wallet that had expired, and is therefore not in its balance.
 	Expired int64
+	// Unpaid is the part of a charge's total that has not fitted its wallet.
+	Unpaid int64
 }
 
 // Overdue reports whether the hold is past its expiry time but not yet expired by the scanner. It can still be

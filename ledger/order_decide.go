@@ -7,8 +7,12 @@ import (
 
 // Retarget redirects a refund, reinstatement or increase of a cart's benefit to the attempt that was paid. It does so
 // only if c has the default attempt number 1, which callers of HoldOrder send because they do not know attempt numbers.
-// It returns c itself or a modified copy.
+// It also finds the attempt of a total. It returns c itself or a modified copy.
 func (r *Reservation) Retarget(c *Command) *Command {
+	if c.Stage != 0 && c.Op == OpSettle {
+		return r.retargetTotal(c)
+	}
+
 	op := c.Op
 	if op == OpResolve {
 		op = c.Target

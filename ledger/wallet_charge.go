@@ -9,6 +9,10 @@ import (
 func charge(v *View, c *Command) Decision {
 	a := v.Row.Attempt(c.Attempt)
 
+	if c.Stage != 0 {
+		return openWithTotal(v, c, a)
+	}
+
 	// The first request of an unpaid charge stands.
 	if first := a.UnpaidCharge(); first != nil {
 		if len(c.differences(first.Request)) > 0 {
@@ -173,12 +177,17 @@ func acceptWithoutEntry(v *View, c *Command, a *Attempt) Decision {
 
 // addReceiptWithoutEntry adds the receipt of c to next, the caller's copy of the attempt.
 func addReceiptWithoutEntry(v *View, c *Command, next *Attempt) Result {
-	o := Outcome{
-		State: next.State, Held: next.Leg.Held, Committed: next.Leg.Committed, Reversed: next.Leg.Reversed,
-		Expires: next.Expires, At: Later(v.Now, v.Bucket.Time), Bucket: v.Bucket.ID,
-	}
+	o := presentOutcome(v, next)
 	next.Receipts = append(slices.Clip(next.Receipts), Receipt{Op: c.Op, ID: c.ID, Request: c.Canonical(), Outcome: o})
 	return resultOf(c, o, false)
+}
+
+// presentOutcome returns the outcome of a command that leaves the attempt's amounts as they are.
+func presentOutcome(v *View, a *Attempt) Outcome {
+	return Outcome{
+		State: a.State, Held: a.Leg.Held, Committed: a.Leg.Committed, Reversed: a.Leg.Reversed,
+		Expires: a.Expires, At: Later(v.Now, v.Bucket.Time), Bucket: v.Bucket.ID,
+	}
 }
 
 // checkDebtCap rejects an amount that would exceed the wallet's allowed debt. The first rejection opens a case so

@@ -11,6 +11,8 @@ type Cost struct {
 	Spent int64
 	// Model is "" if no settlement up to this one has named any.
 	ModelUsage
+	// Cancels is set if the charge no longer counts for the model: its total is empty, or names another model.
+	Cancels bool
 }
 
 // Costs returns what the attempt's entries have spent, in their order. The attempt may be nil.
@@ -21,6 +23,8 @@ type Cost struct {
 // A refund lowers the latest settlements first, because it usually corrects the final cost. After 300 for a large model and
 // 10 for a small one, a refund of 30 takes 10 from the small model and 20 from the large one. Its undo puts them back.
 // So later entries never change the costs of earlier ones, and no model's sum is negative.
+//
+// The step of a total has the differences that make the sums those of that total, all for its model.
 func (a *Attempt) Costs() []Cost {
 	var list costList
 	var before Outcome
@@ -34,6 +38,8 @@ func (a *Attempt) Costs() []Cost {
 		before = rc.Outcome
 
 		switch change := committed - reversed; {
+		case rc.Stage != 0:
+			list.restate(rc)
 		case change < 0:
 			list.refund(rc.Outcome.Seq, -change)
 		case change > 0 && committed <= 0:
@@ -76,6 +82,46 @@ func (l *costList) settle(rc *Receipt, spent int64) {
 	l.settlements = append(l.settlements, settledCost{model: c.Model, spent: spent})
 }
 
+// restate adds the step of a total. After 120 with 60 tokens, a total of 100 with 50 tokens adds -20 and -10.
+func (l *costList) restate(rc *Receipt) {
+	if rc.Op == OpRelease { // nothing was ever counted
+		return
+	}
+
+	total := newTotal(rc.Stage, rc.Total, rc.Usage)
+	own := Cost{Seq: rc.Outcome.Seq, Spent: rc.Outcome.Committed - rc.Outcome.Reversed, ModelUsage: total.Usage, Cancels: total.IsEmpty()}
+	if own.Cancels {
+		own.Model = l.latestModel()
+	}
+	l.settlements = []settledCost{{model: own.Model, spent: own.Spent}}
+
+	for _, sum := range l.sums() {
+		undone := Cost{Seq: own.Seq, Spent: -sum.Spent, ModelUsage: ModelUsage{sum.Model, sum.negated()}, Cancels: true}
+		switch {
+		case sum.Model == own.Model:
+			own.Spent, own.Tokens = own.Spent+undone.Spent, own.Plus(undone.Tokens)
+		case !sum.Cancels:
+			l.costs = append(l.costs, undone)
+		}
+	}
+	l.costs = append(l.costs, own)
+}
+
+// sums returns one cost for each model so far. It cancels if the model's last cost does.
+func (l *costList) sums() (sums []Cost) {
+	for _, c := range l.costs {
+		i := slices.IndexFunc(sums, func(sum Cost) bool { return sum.Model == c.Model })
+		if i < 0 {
+			sums = append(sums, c)
+			continue
+		}
+
+		sum := &sums[i]
+		sum.Spent, sum.Tokens, sum.Cancels = sum.Spent+c.Spent, sum.Plus(c.Tokens), c.Cancels
+	}
+	return sums
+}
+
 func (l *costList) refund(seq uint64, amount int64) {
 	for i := range slices.Backward(l.settlements) {
 		s := &l.settlements[i]
@@ -112,8 +158,11 @@ func (a *Attempt) UsageIn(first, last uint64) (sum ModelUsage) {
 			sum.Model = c.Model
 		case c.Seq <= last:
 			sum.Tokens = sum.Plus(c.Tokens)
-			if !slices.Contains(models, c.Model) {
+			switch i := slices.Index(models, c.Model); {
+			case i < 0 && !c.Cancels:
 				models = append(models, c.Model)
+			case i >= 0 && c.Cancels:
+				models = slices.Delete(models, i, i+1)
 			}
 		}
 	}

@@ -64,6 +64,15 @@ func checkDeliveredFunds(v *View, unpaid *Attempt) *Decision {
 // collectCharge bills an unpaid charge for the ReclaimCharge c. The charge gets its own receipt, so that its caller's retry is
 // a replay.
 func collectCharge(v *View, c *Command, a *Attempt) Decision {
+	d := billUnpaidCharge(v, c, a)
+	if d.Entry != nil {
+		d.Result = addCollectingReceipt(v, c, d.Attempt)
+	}
+	return d
+}
+
+// billUnpaidCharge runs the attempt's unpaid charge again, on behalf of c.
+func billUnpaidCharge(v *View, c *Command, a *Attempt) Decision {
 	if h := v.Row.holder(a.Number); h != nil {
 		return reject(holdsMoneyRejection(h))
 	}
@@ -78,9 +87,5 @@ func collectCharge(v *View, c *Command, a *Attempt) Decision {
 	next := *a
 	next.CaseOpened = false
 
-	d := bill(v, &unpaid, next)
-	if d.Entry != nil {
-		d.Result = addCollectingReceipt(v, c, d.Attempt)
-	}
-	return d
+	return bill(v, &unpaid, next)
 }

@@ -32,16 +32,20 @@ func (a *Attempt) undecidedSettlements() []UnpaidSettlement {
 }
 
 // OwedSettlements returns the rejected settlements that a ReclaimCharge collects. There are none while the hold lasts,
-// because the caller can still settle for less, or once the work has been charged its final price.
+// because the caller can still settle for less, or once the work has been charged its final price or has a total.
 func (a *Attempt) OwedSettlements() []UnpaidSettlement {
-	if a.Unpaid == nil || !a.lacksFinalPrice() {
+	if a.Unpaid == nil || !a.lacksFinalPrice() || a.StandingTotal() != nil {
 		return nil
 	}
 	return a.undecidedSettlements()
 }
 
-// Owed returns the sum of [Attempt.OwedSettlements].
+// Owed returns the unpaid rest of the attempt's total, or else the sum of [Attempt.OwedSettlements].
 func (a *Attempt) Owed() (sum int64) {
+	if total := a.StandingTotal(); total != nil {
+		return total.Outcome.Unpaid
+	}
+
 	for _, s := range a.OwedSettlements() {
 		sum = addCapped(sum, s.Amount)
 	}
@@ -182,6 +186,13 @@ func (a *Attempt) outcomeOf(rc *Receipt) Outcome {
 	hasCollected := rc.Op == OpReclaimCharge && o.Seq == 0 && o.Late
 	if !hasCollected {
 		return o
+	}
+
+	for i := 1; i < len(a.Receipts); i++ {
+		if step := &a.Receipts[i-1]; &a.Receipts[i] == rc && step.Stage != 0 {
+			o.Amount, o.Seq = step.Outcome.Amount, step.Outcome.Seq
+			return o
+		}
 	}
 
 	if billed := a.receipt(OpCharge, ""); billed != nil {

@@ -20,13 +20,24 @@ type ModelUsage struct {
 // the seller's currency.
 type Tokens struct{ Input, Output, CacheRead, CacheWrite, CostMicros int64 }
 
-// Plus returns the sum of t and other.
+// Plus returns the sum of t and other. Either may be a correction, whose counts can be negative.
 func (t Tokens) Plus(other Tokens) Tokens {
-	return Tokens{
-		addCapped(t.Input, other.Input), addCapped(t.Output, other.Output),
-		addCapped(t.CacheRead, other.CacheRead), addCapped(t.CacheWrite, other.CacheWrite),
-		addCapped(t.CostMicros, other.CostMicros),
+	add := func(a, b int64) int64 {
+		if b < 0 {
+			return a + b
+		}
+		return addCapped(a, b)
 	}
+
+	return Tokens{
+		add(t.Input, other.Input), add(t.Output, other.Output),
+		add(t.CacheRead, other.CacheRead), add(t.CacheWrite, other.CacheWrite),
+		add(t.CostMicros, other.CostMicros),
+	}
+}
+
+func (t Tokens) negated() Tokens {
+	return Tokens{-t.Input, -t.Output, -t.CacheRead, -t.CacheWrite, -t.CostMicros}
 }
 
 // size returns the approximate size of u, which may be nil, in bytes.
@@ -75,11 +86,14 @@ func (u *ModelUsage) repeats(recorded *ModelUsage) bool {
 
 // usageWarning says what the accepted command c has stated in vain, or returns "". a is its attempt afterwards.
 func (c *Command) usageWarning(a *Attempt) string {
-	recorded := a.receipt(c.Op, c.ID).Usage
-
-	switch invalid := c.Usage.check(); {
-	case invalid != nil:
+	if invalid := c.Usage.check(); invalid != nil {
 		return "the usage is not recorded: " + invalid.Reason()
+	}
+	if c.Stage != 0 || a.StandingTotal() != nil { // a total that yields is no mistake
+		return ""
+	}
+
+	switch recorded := a.receipt(c.Op, c.ID).Usage; {
 	case !c.Usage.repeats(recorded):
 		return "the usage is not recorded, because the first request with this id stands"
 	case c.Usage.CostMicros == recorded.CostMicros:

@@ -45,7 +45,7 @@ func (k OrderKey) field() string {
 // accepted. A delivered charge cannot be refunded for failure. The result is derived from the receipts rather than stored.
 func (a *Attempt) Delivered() bool {
 	for i := range a.Receipts {
-		if r := &a.Receipts[i]; (r.Op == OpReclaimCharge || r.Op == OpSettle || r.Delivered) && !r.Void {
+		if r := &a.Receipts[i]; (r.Op == OpReclaimCharge || r.Op == OpSettle || r.Delivered || r.Stage != 0) && !r.Void {
 			return true
 		}
 	}

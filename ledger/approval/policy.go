@@ -135,7 +135,8 @@ func (r *Rule) governs(c *ledger.Command) bool {
 	changesDiscount := isUpdate && c.Changes&ledger.ChangeDiscount != 0
 	guardsDiscounts := r.Op == ledger.OpUpdate || r.Op == ledger.OpLimit
 
-	return r.Op == c.Op || r.Op == c.ApprovedAs() || changesDiscount && guardsDiscounts
+	lowersTotal := r.Op == ledger.OpRefund && c.Stage != 0 // a total asks for approval only if it refunds
+	return r.Op == c.Op || r.Op == c.ApprovedAs() || lowersTotal || changesDiscount && guardsDiscounts
 }
 
 // GuardsDiscounts reports whether a change of a discount in a currency needs approval, whoever makes it.

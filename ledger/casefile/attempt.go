@@ -40,6 +40,8 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 	if k.IsCharge() {
 		c.Kind, format = UnpaidWork, "work was delivered, and its cost of %s exceeds the wallet's debt limit"
 		switch {
+		case a.StandingTotal() != nil:
+			c.Amount, format = a.Owed(), "work was delivered, and %s of its cost is beyond what the wallet allows"
 		case a.Unpaid != nil:
 			c.Amount, format = a.Owed(), "work was delivered, and its settlement of %s was rejected"
 		case a.UnpaidCharge() != nil:
@@ -50,7 +52,7 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 			c.Amount = a.Leg.Amount
 		}
 	}
-	owesFreeWork := a.ZeroCost() && !a.Paid() || len(a.OwedSettlements()) > 0
+	owesFreeWork := a.ZeroCost() && !a.Paid() && a.StandingTotal() == nil || len(a.OwedSettlements()) > 0
 	if c.Amount == 0 && !owesFreeWork {
 		return nil
 	}

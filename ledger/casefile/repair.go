@@ -31,6 +31,7 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 	case UnpaidWork:
 		cmd.Op = ledger.OpReclaimCharge
 		wouldReplay := slices.ContainsFunc(a.Receipts, func(r ledger.Receipt) bool { return r.Op == cmd.Op })
+		wouldReplay = wouldReplay && a.StandingTotal() == nil // each total may leave a new rest
 		return cmd, fmt.Sprintf("charge %s for job %s", money.Text(c.Amount, a.Leg.Currency), key.Order), !wouldReplay
 	default:
 		return cmd, "", false

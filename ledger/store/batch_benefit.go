@@ -31,7 +31,10 @@ func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
 	}
 
 	row := b.rows.Row(c.Key)
-	c = row.Value.Retarget(c)
+	c, err := b.retarget(c, row)
+	if err != nil {
+		return err
+	}
 
 	// The order is loaded if the row can belong to one. An overfull order takes nothing but commands on single benefits.
 	if o := b.rows.Order(wholeOrder(c.Key)); o != nil && o.Unusable == nil {
@@ -40,7 +43,7 @@ func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
 		}
 	}
 
-	err := b.decide(c, row, row.Value.Fence, out)
+	err = b.decide(c, row, row.Value.Fence, out)
 
 	if out.Reroute != nil {
 		if b.rerouted == nil {
@@ -49,6 +52,14 @@ func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
 		b.rerouted[c.Key] = out
 	}
 	return err
+}
+
+// retarget returns c for the attempt that it means.
+func (b *batch) retarget(c *ledger.Command, row *rows.Row) (*ledger.Command, error) {
+	if c.Stage != 0 {
+		return b.resolveTotal(c, row)
+	}
+	return row.Value.Retarget(c), nil
 }
 
 // decide decides and applies a command on one benefit, as if its row had the given fence. The command is a caller's, or a
@@ -95,7 +106,7 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 // resetView returns the batch's view, with only the reservation of a new command in it.
 func (b *batch) resetView(c *ledger.Command, row *rows.Row, fence uint64) (v *ledger.View, err error) {
 	v = &b.decideView
-	*v = ledger.View{Now: b.now, Row: &row.Value, Scratch: &b.scratch}
+	*v = ledger.View{Now: b.now, Row: &row.Value, Scratch: &b.scratch, Raised: b.s.db.KnownFormat() >= schema.Format11}
 
 	v.BackupEnd, err = b.backupEnd(c)
 	if err != nil {
@@ -214,6 +225,8 @@ func (b *batch) supply(c *ledger.Command, v *ledger.View, target *benefitRows, d
 		return b.books.Pull(v, target.bucket, d.Short, c.UpTo, c.By.Person)
 	case ledger.NeedAllocation:
 		return b.rows.LoadAllocation(c, v)
+	case ledger.NeedCorrection:
+		v.Correction, err = b.rows.Correction(c.Key)
 	case ledger.NeedSink:
 		target.sink, err = b.books.Sink(v, d, c.By.Person)
 	}

@@ -69,6 +69,8 @@ func (b *batch) loadDependentRows(w *workload, bucketIDs []ledger.BucketID, cmds
 		withCodes = b.predictCodes(bucketIDs, withCodes, b.storedCart)
 	}
 
+	cmds = b.planTotals(cmds)
+
 	voids, err := b.loadRedeemedGrants(cmds)
 	if err != nil {
 		return err

@@ -167,10 +167,11 @@ func (b *batch) prefetchRetakes(cmds []*ledger.Command) {
 	}
 }
 
-// prefetchSettlements issues the reads that settlements and reclaims need if they take more than is still held.
+// prefetchSettlements issues the reads that settlements, reclaims and expiries need if they take more than is still held.
 func (b *batch) prefetchSettlements(cmds []*ledger.Command) {
 	for _, c := range cmds {
-		if c.Op != ledger.OpSettle && c.Op != ledger.OpReclaimCharge {
+		settles := c.Op == ledger.OpSettle && c.Stage != ledger.StageRunning
+		if !settles && c.Op != ledger.OpReclaimCharge && c.Op != ledger.OpExpire {
 			continue
 		}
 
@@ -179,8 +180,16 @@ func (b *batch) prefetchSettlements(cmds []*ledger.Command) {
 			continue
 		}
 
-		aboveHold := a.State == ledger.StateReserved && c.Amount > a.Leg.Held
-		if aboveHold || a.Returned() > 0 {
+		var takesMore bool
+		switch {
+		case c.Op == ledger.OpExpire:
+			takesMore = a.RecordedCost().Amount > a.Leg.Held
+		case a.State == ledger.StateReserved:
+			takesMore = c.Amount > a.Leg.Held
+		default:
+			takesMore = a.Returned() > 0 || c.Stage != 0 || a.Owed() > 0
+		}
+		if takesMore {
 			b.prefetchUses(a)
 		}
 	}
@@ -193,6 +202,11 @@ func (b *batch) prefetchSpending(cmds []*ledger.Command) {
 		switch c.Op {
 		case ledger.OpSettle, ledger.OpCommit:
 			b.prefetchSpendingOf(b.rows.Reservation(c.Key))
+		case ledger.OpExpire:
+			res := b.rows.Reservation(c.Key)
+			if a := res.Attempt(c.Attempt); a != nil && !a.RecordedCost().IsEmpty() {
+				b.prefetchSpendingOf(res)
+			}
 		case ledger.OpCommitOrder:
 			for _, res := range b.rows.Order(c.Key).Benefits {
 				b.prefetchSpendingOf(res)

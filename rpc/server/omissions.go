@@ -75,6 +75,9 @@ func omittedKind(m proto.Message, c *ledger.Command) ledger.OmissionKind {
 	case *cofferv1.CommitOrderRequest:
 		return ledger.OmittedOfPayment(c.Order.Revision, c.Order.Amount, c.ID)
 	case *cofferv1.SettleRequest:
+		if m.GetPartial() && m.GetOperationId() == "" {
+			return ledger.OmitsOperationID
+		}
 		return omittedOfCost(m.AmountMinor)
 	case *cofferv1.ChargeRequest:
 		return omittedOfCost(m.AmountMinor)

@@ -60,11 +60,15 @@ type attributingExecutor struct{ next Executor }
 
 // DoAll implements Executor.
 func (e attributingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
-	by := callerFrom(ctx).Caller
+	caller := callerFrom(ctx)
+	by := caller.Caller
+	isOnlyGateway := caller.roles&gatewayRole != 0 && caller.roles&(serviceRole|access.Operator) == 0
+
 	for i := range cmds {
 		proposed := cmds[i].By.Proposes // see checkBatched
 		cmds[i].By = by
 		cmds[i].By.Proposes = by.Proposes || proposed
+		cmds[i].By.LowersOnlyRecent = isOnlyGateway && cmds[i].Stage != 0
 	}
 	return e.next.DoAll(ctx, cmds)
 }

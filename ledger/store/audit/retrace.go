@@ -29,6 +29,7 @@ type trace struct {
 	failed                            int64 // the amount refunded because the charged work failed
 	delivered                         bool  // the charged work was done
 	collected                         bool  // the current receipt is of a settlement that was rejected at first
+	hasTotal                          bool  // a total has taken effect
 	settledInPart                     bool  // the last settlement was partial
 }
 
@@ -48,6 +49,12 @@ func replayReceipts(a *ledger.Attempt, steps []step) (_ []step, problem string) 
 		o := &rc.Outcome
 		if err := rc.CheckRequest(opened); err != nil {
 			recordProblem("its receipt of %s%s %v", rc.Op, views.IDSuffix(rc), err)
+		}
+		if rc.Stage != 0 {
+			t.hasTotal = true
+			if violation := checkTotal(a, i); violation != "" {
+				recordProblem("its receipt of %s%s %s", rc.Op, views.IDSuffix(rc), violation)
+			}
 		}
 		if o.Seq == 0 {
 			if violation := t.applyWithoutEntry(rc); violation != "" {
@@ -79,6 +86,8 @@ func (t *trace) applyWithoutEntry(rc *ledger.Receipt) string {
 	case rc.Void && rc.Op.Opens() && t.state == ledger.StateNone:
 		t.state = ledger.StateVoid
 	case rc.Void:
+	case t.hasTotal && t.held == 0 && rc.Outcome.Amount == 0 && (rc.Stage != 0 || rc.Op == ledger.OpReclaimCharge):
+		t.delivered = true
 	case rc.Op == ledger.OpReclaimCharge && t.charged() && t.failed == 0 && rc.Outcome.Amount == 0:
 		t.delivered = true
 	case rc.Op.Opens() && rc.Rejection != "" && (rc.Rejection.Info().Recorded || rc.Delivered) && t.state == ledger.StateNone:

@@ -50,13 +50,38 @@ func sumIncreases(a *ledger.Attempt) (sum int64) {
 	return sum
 }
 
-// isCollected reports whether rc is of a settlement that was rejected at first. A reclaim may have collected it, which
-// neither the hold nor the over-commit policy limits.
+// isCollected reports whether rc is of a settlement that was rejected at first, or of a total that has raised its charge. A
+// reclaim may have collected it, which neither the hold nor the over-commit policy limits.
 func isCollected(a *ledger.Attempt, rc *ledger.Receipt) bool {
 	if rc.Op != ledger.OpSettle || !rc.Outcome.Late {
 		return false
 	}
 
+	if rc.Stage != 0 {
+		return true
+	}
+
 	settlement := ledger.UnpaidSettlement{ID: rc.ID, Amount: rc.Outcome.Amount, Partial: rc.Partial()}
 	return slices.ContainsFunc(a.RejectedSettlements(), settlement.IsSame)
+}
+
+// checkTotal compares the total of the attempt's receipt i with what is then spent and unpaid. Those add up to the total,
+// less partial refunds. After a plain settlement they may be lower, because another charge may have corrected that.
+func checkTotal(a *ledger.Attempt, i int) (violation string) {
+	rc := &a.Receipts[i]
+
+	due := rc.Total
+	for _, earlier := range a.Receipts[:i] {
+		if earlier.Op == ledger.OpRefund && earlier.Stage == 0 && !a.IsBilledPlainly() {
+			due -= earlier.Outcome.Amount
+		}
+	}
+	due = max(0, due)
+
+	spent, unpaid := rc.Outcome.Committed-rc.Outcome.Reversed, rc.Outcome.Unpaid
+	isShort := spent+unpaid < due && !a.IsBilledPlainly()
+	if unpaid < 0 || spent+unpaid > due || isShort {
+		return fmt.Sprintf("leaves %d spent and %d unpaid of a total of %d", spent, unpaid, due)
+	}
+	return ""
 }

@@ -203,6 +203,7 @@ const (
 	approvalTotal                   // Terms.Total (format 10)
 	approvalMistake                 // RefundRequest.NeverReceived (format 10)
 	approvalEntered                 // RefundRequest.Provisional (format 11)
+	approvalStage                   // Command.Stage and Usage (format 11)
 )
 
 // EncodeApproval encodes an approval request.
@@ -295,6 +296,7 @@ func EncodeApproval(r *approval.Request) []byte {
 	e.proposedBilling(&r.Command)
 	e.mark(approvalMistake, cart != nil && cart.Refund != nil && cart.Refund.NeverReceived)
 	e.mark(approvalEntered, cart != nil && cart.Refund != nil && cart.Refund.Provisional)
+	e.tagged(approvalStage, r.Command.Stage != 0, func() { e.total(r.Command.Stage, r.Command.Amount, r.Command.Usage) })
 	return e
 }
 
@@ -374,6 +376,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 		cart.Refund.NeverReceived = d.mark(approvalMistake)
 		cart.Refund.Provisional = d.mark(approvalEntered)
 	}
+	d.tagged(approvalStage, func() { r.Command.Stage, r.Command.Amount, r.Command.Usage = d.total() })
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)
 	}

@@ -71,6 +71,7 @@ const (
 	reservationSharedSales
 	reservationBeforeLots
 	reservationUsageCosts
+	reservationTotals
 )
 
 func (e *enc) overdrawn(r *ledger.Reservation) {

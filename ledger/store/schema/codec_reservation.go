@@ -71,6 +71,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 	e.sharedSales(r)
 	e.beforeLots(r)
 	e.usageCosts(r)
+	e.totals(r)
 	return e
 }
 
@@ -195,6 +196,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	d.sharedSales(r)
 	d.beforeLots(r)
 	d.usageCosts(r)
+	d.totals(r)
 	return d.end()
 }
 

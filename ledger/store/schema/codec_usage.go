@@ -112,3 +112,69 @@ func (d *dec) usageCosts(r *ledger.Reservation) {
 		}
 	})
 }
+
+// totals writes the running total of each attempt, and the total of each receipt (format 11).
+func (e *enc) totals(r *ledger.Reservation) {
+	hasTotal := func(a ledger.Attempt) bool { return a.Running != nil || a.StandingTotal() != nil }
+
+	e.tagged(reservationTotals, slices.ContainsFunc(r.Attempts, hasTotal), func() {
+		for i := range r.Attempts {
+			a := &r.Attempts[i]
+			e.flag(a.Running != nil)
+			if a.Running != nil {
+				e.total(a.Running.Stage, a.Running.Amount, &a.Running.Usage)
+			}
+
+			for j := range a.Receipts {
+				rc := &a.Receipts[j]
+				e.uvarint(uint64(rc.Stage))
+				if rc.Stage != 0 {
+					e.svarint(rc.Total)
+					e.svarint(rc.Outcome.Unpaid)
+				}
+			}
+		}
+	})
+}
+
+func (d *dec) totals(r *ledger.Reservation) {
+	d.tagged(reservationTotals, func() {
+		for i := range r.Attempts {
+			a := &r.Attempts[i]
+			if d.flag() {
+				stage, amount, usage := d.total()
+				a.Running = &ledger.ChargeTotal{Stage: stage, Amount: amount}
+				if usage != nil {
+					a.Running.Usage = *usage
+				}
+			}
+
+			for j := range a.Receipts {
+				rc := &a.Receipts[j]
+				rc.Stage = d.stage()
+				if rc.Stage != 0 {
+					rc.Total, rc.Outcome.Unpaid = d.svarint(), d.svarint()
+				}
+			}
+		}
+	})
+}
+
+func (e *enc) total(stage ledger.Stage, amount int64, u *ledger.ModelUsage) {
+	e.uvarint(uint64(stage))
+	e.svarint(amount)
+	e.usage(u)
+	if u != nil {
+		e.svarint(u.CostMicros)
+	}
+}
+
+func (d *dec) total() (stage ledger.Stage, amount int64, u *ledger.ModelUsage) {
+	stage, amount, u = d.stage(), d.svarint(), d.usage()
+	if u != nil {
+		u.CostMicros = d.svarint()
+	}
+	return stage, amount, u
+}
+
+func (d *dec) stage() ledger.Stage { return ledger.Stage(d.bounded(uint64(ledger.StageFinal))) }

@@ -20,6 +20,10 @@ const maxDescribedLines = 8
 func describeCharge(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	amount := formatMoney(o.Amount, cur)
+	if rc.Stage != 0 {
+		return describeTotal(rc, cur)
+	}
+
 	switch rc.Op {
 	case ledger.OpCharge:
 		if rc.Rejection != "" {
@@ -52,6 +56,31 @@ func describeCharge(a *ledger.Attempt, rc *ledger.Receipt) string {
 	default:
 		return ""
 	}
+}
+
+// describeTotal returns the timeline text for the step of a total.
+func describeTotal(rc *ledger.Receipt, cur string) string {
+	o := &rc.Outcome
+	text := fmt.Sprintf("%s total of %s: ", strings.ToLower(rc.Stage.String()), formatMoney(rc.Total, cur))
+	if rc.Stage == ledger.StageRunning {
+		text = "the hold expired with a " + text
+	}
+
+	switch {
+	case rc.Op == ledger.OpRelease:
+		text += "released " + formatMoney(o.Amount, cur)
+	case rc.Op == ledger.OpRefund:
+		text += "refunded " + formatMoney(o.Amount, cur)
+	case o.Amount == 0:
+		text += "nothing moved"
+	default:
+		text += "charged " + formatMoney(o.Amount, cur)
+	}
+
+	if o.Unpaid > 0 {
+		text += ", and " + formatMoney(o.Unpaid, cur) + " is unpaid"
+	}
+	return text
 }
 
 // describeRejection returns the text for a recorded rejection. The argument source is a word such as "budget" or "wallet".

@@ -2,6 +2,7 @@ package views
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -61,6 +62,11 @@ func (s *Views) StatementTotals(
 	if err := st.addParts(ctx); err != nil {
 		return nil, "", err
 	}
+
+	// The total of a charge may have cancelled all that had one value.
+	st.view.Totals = slices.DeleteFunc(st.view.Totals, func(t StatementTotal) bool {
+		return charges.Line{Count: t.Count, Spent: t.Spent, Tokens: t.Tokens}.IsEmpty()
+	})
 
 	st.view.Opening, st.view.Closing = withoutHolds(st.view.Opening), withoutHolds(st.view.Closing)
 	return st.view, st.token(), nil

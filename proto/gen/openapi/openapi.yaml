@@ -3495,7 +3495,7 @@ components:
           maxLength: 128
           type: string
         operation_id:
-          description: 'Distinguishes multiple extensions. Extensions without an id share one idempotency key: the same ttl is a replay and extends nothing, and a different ttl is a conflict.'
+          description: 'Distinguishes multiple extensions. Extensions without an id share one idempotency key: the same ttl is a replay and extends nothing, and a different ttl is a conflict. For the hold of a charge, they are never a replay.'
           maxLength: 128
           type: string
         order_id:
@@ -10173,7 +10173,7 @@ components:
     SettleRequest:
       properties:
         amount_minor:
-          description: The actual cost. Required. 0 releases the hold and records that the job was delivered at no cost.
+          description: The actual cost. Required. 0 releases the hold and records that the job was delivered at no cost. A total of 0 without tokens counts as no charge.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -10202,7 +10202,7 @@ components:
           maxLength: 128
           type: string
         partial:
-          description: If true, the remainder stays held for further settlements.
+          description: If true, the remainder stays held for further settlements. Requires operation_id. The charge then takes no total.
           type: boolean
         stage:
           description: If set, amount_minor and usage are the charge's totals so far. Totals may be repeated, and may arrive in any order. They exclude partial and operation_id.
@@ -10215,9 +10215,9 @@ components:
         usage:
           allOf:
             - $ref: '#/components/schemas/ModelUsage'
-          description: The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens add up over its settlements, each of which counts for its own model.
+          description: The model and its tokens, for statements and exports. With a stage, it replaces the usage of earlier totals, so state all of it each time. Without one, the usage of the first request stands, and a job's tokens add up over its settlements, each of which counts for its own model.
         wallet:
-          description: Optional. Saves the server a lookup. Must match the job's wallet.
+          description: Optional. Saves the server a lookup. Must match the job's wallet. A total may name a wallet that was merged into it.
           maxLength: 257
           type: string
       required:
@@ -13480,9 +13480,9 @@ paths:
       description: |-
         Hold sets credits aside for a piece of work, so that other work cannot spend them. Hold the most that the work can cost, and start only if the call succeeds. Afterwards call Settle, or ReleaseHold if the work has failed.
 
-        A hold that expires bills nothing. A rejection for insufficient credit is final even after a top-up, so try again with a new job_id or the next attempt.
+        A hold that expires bills its running total or its rejected settlement, and otherwise nothing. A rejection for insufficient credit is final even after a top-up, so try again with a new job_id or the next attempt.
 
-        To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the benefit key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
+        Running totals keep a hold alive; see Settle. To extend it by a time of your choice, call ReservationService.Extend with the job's ID as order_id and the benefit key "$job".
       operationId: CreditHold
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13557,6 +13557,8 @@ paths:
         Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
 
         A reclaim takes the same credits that the refund returned, even if they have expired since. Beyond the debt cap, it is rejected with DEBT_CAP and opens an UNPAID_WORK case. Send it again once the wallet has credits.
+
+        If the charge has a total, a reclaim only collects its unpaid rest.
       operationId: CreditReclaim
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13637,7 +13639,7 @@ paths:
       description: |-
         ReleaseHold returns held credits to the wallet, so that the customer pays nothing. Call it when the work has failed.
 
-        If the release arrives before its Charge or Hold, that Charge or Hold is rejected.
+        The release drops a running total, but a later ended or final total still bills. If the release arrives before its Charge or Hold, that Charge or Hold is rejected.
       operationId: CreditReleaseHold
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13744,7 +13746,9 @@ paths:
 
         By default, the cost may exceed the hold and the wallet's limits by any amount, also after the hold has ended. What the wallet lacks becomes debt, up to its debt cap; see WalletPolicy. Held credits still pay if their grant has expired meanwhile.
 
-        A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
+        With a stage, the amount and the usage are the charge's totals so far. Send running totals during the work, an ended total when it stops, and a final total if you learn the true cost later. They may arrive in any order. An ended or final total bills or refunds the difference to what is billed, and a refund may need approval. It bills what fits the wallet. The rest is unpaid_minor and opens an UNPAID_WORK case, until a repeat or Reclaim collects it.
+
+        Without a stage, a settlement is final, and is accepted or rejected whole. A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the hold expires first, it bills what fits of that cost. If it is released, the whole cost gets the case.
       operationId: CreditSettle
       parameters:
         - $ref: '#/components/parameters/tenant'

@@ -148,6 +148,9 @@ func ApprovalOf(now time.Time, r *approval.Request) *cofferv1.Approval {
 	if c.Op == ledger.OpCreate {
 		m.Budget = c.Budget.String()
 	}
+	if c.Stage != 0 { // a total that lowers its charge
+		m.Operation = approvalOperations.To(ledger.OpRefund)
+	}
 	if c.Op.OnOrder() || c.Op == ledger.OpWaive {
 		m.Operation, m.Attempt = approvalOperations.To(c.ApprovedAs()), 0
 	}

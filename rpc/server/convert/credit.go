@@ -50,7 +50,10 @@ func HoldOf(tenant string, m *cofferv1.HoldRequest) (ledger.Command, *ledger.Rej
 func SettleOf(tenant string, m *cofferv1.SettleRequest) ledger.Command {
 	c := ChargeCommand(ledger.OpSettle, tenant, m)
 	c.ID, c.Amount, c.Partial = m.GetOperationId(), m.GetAmountMinor(), m.GetPartial()
-	c.Usage = usageOf(m.GetUsage())
+	c.Usage, c.Stage = usageOf(m.GetUsage()), stages.From(m.GetStage())
+	if c.Stage != 0 {
+		c.Currency, c.Attributes = m.GetCurrency(), AttributesOf(m.GetAttributes())
+	}
 	return c
 }
 
@@ -155,11 +158,20 @@ func chargesOf(r *ledger.Reservation, attempts []*cofferv1.Reservation) []*coffe
 	var out []*cofferv1.Job
 	for _, m := range attempts {
 		a := r.Attempt(m.GetAttempt())
-		out = append(out, &cofferv1.Job{
+		job := &cofferv1.Job{
 			JobId: m.GetOrderId(), Attempt: m.GetAttempt(), Wallet: m.GetBudget(), Currency: m.GetCurrency(), State: chargeStateOf(a),
 			AmountMinor: m.GetAmountMinor(), HeldMinor: m.GetHeldMinor(), ChargedMinor: m.GetCommittedMinor(), RefundedMinor: m.GetReversedMinor(),
 			CreateTime: m.GetCreateTime(), ExpireTime: m.GetExpireTime(), Receipts: m.GetReceipts(), Overdue: m.GetOverdue(),
-		})
+			UnpaidMinor: a.Owed(),
+		}
+
+		if total := a.StandingTotal(); total != nil {
+			job.Stage = stages.To(total.Stage)
+		}
+		if a.Running != nil {
+			job.Stage, job.RunningMinor = stages.To(a.Running.Stage), a.Running.Amount
+		}
+		out = append(out, job)
 	}
 	return out
 }

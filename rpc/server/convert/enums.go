@@ -204,3 +204,9 @@ var orderStatuses = enumMap[cofferv1.OrderStatus, ledger.State]{
 	{cofferv1.OrderStatus_ORDER_STATUS_PARTLY_REFUNDED, ledger.StatePartlyReversed},
 	{cofferv1.OrderStatus_ORDER_STATUS_REFUNDED, ledger.StateReversed},
 }
+
+var stages = enumMap[cofferv1.ChargeStage, ledger.Stage]{
+	{cofferv1.ChargeStage_CHARGE_STAGE_RUNNING, ledger.StageRunning},
+	{cofferv1.ChargeStage_CHARGE_STAGE_ENDED, ledger.StageEnded},
+	{cofferv1.ChargeStage_CHARGE_STAGE_FINAL, ledger.StageFinal},
+}

@@ -24,6 +24,7 @@ func ForwardedOf(c *ledger.Command) *cofferv1.ForwardedCommand {
 	c = c.WithoutGuesses() // the receiver would take them for the caller's
 	m := &cofferv1.ForwardedCommand{Tenant: c.Key.Tenant, Term: c.Term, CodeId: c.CodeID}
 	m.Person, m.Proposes, m.Resent = c.By.Person, c.By.Proposes, c.By.Resent
+	m.LowersOnlyRecent = c.By.LowersOnlyRecent
 	m.NeedsLive, m.Omitted = c.NeedsLive, omissionText(c.Omitted)
 	m.Grant = grantMessage(c.Grant)
 	forwardOrderFields(c, m)
@@ -71,7 +72,7 @@ func ReadCommand(m *cofferv1.ForwardedCommand) (ledger.Command, error) {
 		c.Correlation = m.GetCorrelationId()
 	}
 	c.Term, c.CodeID = m.GetTerm(), m.GetCodeId()
-	c.By = ledger.Caller{Person: m.GetPerson(), Proposes: m.GetProposes(), Resent: m.GetResent()}
+	c.By = ledger.Caller{Person: m.GetPerson(), Proposes: m.GetProposes(), Resent: m.GetResent(), LowersOnlyRecent: m.GetLowersOnlyRecent()}
 	c.NeedsLive, c.Omitted = m.GetNeedsLive(), readOmission(m.GetOmitted())
 	readOrderFields(m, &c)
 	if r := readGrant(m.GetGrant(), &c); r != nil {
@@ -177,7 +178,7 @@ func chargeMessage(c *ledger.Command) *cofferv1.Command {
 	case ledger.OpSettle:
 		return &cofferv1.Command{Command: &cofferv1.Command_Settle{Settle: &cofferv1.SettleRequest{
 			JobId: job, Attempt: c.Attempt, Wallet: wallet, AmountMinor: new(c.Amount), Partial: c.Partial, OperationId: c.ID, CorrelationId: c.Correlation,
-			Usage: UsageMessage(c.Usage),
+			Usage: UsageMessage(c.Usage), Stage: stages.To(c.Stage), Currency: c.Currency, Attributes: attributesMessage(c.Attributes),
 		}}}
 	default:
 		return &cofferv1.Command{}
@@ -268,7 +269,7 @@ func readResult(tenant string, o *cofferv1.Outcome) ledger.Result {
 		Budget: optionalBudget(tenant, o.GetBudget()), Replayed: o.GetReplayed(), Skipped: o.GetSkipped(),
 		Outcome: ledger.Outcome{
 			State: states.From(o.GetState()), Amount: o.GetAmountMinor(), Held: o.GetHeldMinor(), Committed: o.GetCommittedMinor(),
-			Reversed: o.GetReversedMinor(), Seq: o.GetEntrySeq(), Late: o.GetLate(), Expired: o.GetExpiredMinor(),
+			Reversed: o.GetReversedMinor(), Seq: o.GetEntrySeq(), Late: o.GetLate(), Expired: o.GetExpiredMinor(), Unpaid: o.GetUnpaidMinor(),
 		},
 	}
 	if o != nil {

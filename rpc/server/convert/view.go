@@ -46,7 +46,7 @@ func outcomeOf(key ledger.OrderKey, attempt uint32, o *ledger.Outcome) *cofferv1
 		OrderId: key.Order, BenefitKey: key.Benefit, Attempt: attempt, Budget: o.Bucket.Budget.String(),
 		State: states.To(o.State), AmountMinor: o.Amount, HeldMinor: o.Held, CommittedMinor: o.Committed, ReversedMinor: o.Reversed,
 		ExpireTime: Timestamp(o.Expires), Time: Timestamp(o.At), Bucket: uint32(o.Bucket.Index), EntrySeq: o.Seq, Late: o.Late,
-		ExpiredMinor: o.Expired,
+		ExpiredMinor: o.Expired, UnpaidMinor: o.Unpaid,
 	}
 }
 

@@ -15,6 +15,39 @@ import (
 
 // ChargeOutcome prints the outcome of a job command, or explains its error.
 func ChargeOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.Outcome, err error) error {
+	return showCharge(ctx, c, s, o, err, remarkOnCommand)
+}
+
+// TotalOutcome is like [ChargeOutcome] for a settlement with a stage.
+func TotalOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.Outcome, err error) error {
+	return showCharge(ctx, c, s, o, err, remarkOnTotal)
+}
+
+func remarkOnCommand(c *cli.Context, o *cofferv1.Outcome) {
+	switch {
+	case o.GetReplayed():
+		c.Hintf("already done at %s; this is the original response, the charge may have changed since (coffer charge get %s)\n\n", terminal.Timestamp(o.GetTime()), o.GetOrderId())
+	case o.GetLate():
+		c.Printf("late: the hold had ended but was still settled\n\n")
+	case o.GetEntrySeq() == 0 && o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_COMMITTED:
+		c.Printf("delivered: nothing had been refunded, so nothing moved\n\n")
+	case o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_CANCELLED:
+		c.Printf("cancelled before it was charged: a later charge or hold for this attempt will be rejected\n\n")
+	}
+}
+
+func remarkOnTotal(c *cli.Context, o *cofferv1.Outcome) {
+	switch {
+	case o.GetReplayed():
+		c.Hintf("this total changes nothing; see the one that stands (coffer charge get %s)\n\n", o.GetOrderId())
+	case o.GetHeldMinor() > 0:
+		c.Printf("recorded: the hold lasts until %s\n\n", terminal.Timestamp(o.GetExpireTime()))
+	}
+}
+
+func showCharge(
+	ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.Outcome, err error, remark func(*cli.Context, *cofferv1.Outcome),
+) error {
 	if err != nil {
 		var e *client.Error
 		if errors.As(err, &e) && e.Detail.GetSpent() != nil {
@@ -28,16 +61,8 @@ func ChargeOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *coffer
 	}
 
 	return c.Show(o, func() {
-		switch {
-		case o.GetReplayed():
-			c.Hintf("already done at %s; this is the original response, the charge may have changed since (coffer charge get %s)\n\n", terminal.Timestamp(o.GetTime()), o.GetOrderId())
-		case o.GetLate():
-			c.Printf("late: the hold had ended but was still settled\n\n")
-		case o.GetEntrySeq() == 0 && o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_COMMITTED:
-			c.Printf("delivered: nothing had been refunded, so nothing moved\n\n")
-		case o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_CANCELLED:
-			c.Printf("cancelled before it was charged: a later charge or hold for this attempt will be rejected\n\n")
-		}
+		remark(c, o)
+
 		cur, entry := "", ""
 		if o.GetBudget() != "" {
 			cur = walletCurrency(ctx, s, o.GetBudget())
@@ -46,6 +71,10 @@ func ChargeOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *coffer
 			entry = EntryName(o.GetBucket(), o.GetEntrySeq())
 		}
 		printExpired(c, o, cur)
+		if unpaid := o.GetUnpaidMinor(); unpaid > 0 {
+			c.Printf("%s does not fit the wallet, and has a case; to collect it later, run: coffer charge reclaim %s\n\n", terminal.Money(unpaid, cur), o.GetOrderId())
+		}
+
 		t := c.Table([]string{"job", "attempt", "wallet", "moved", "held", "charged", "refunded", "currency", "entry"},
 			"attempt", "moved", "held", "charged", "refunded", "entry")
 		amount := AmountFormatter(o.GetState(), cur)
@@ -70,14 +99,37 @@ func ChargeTable(c *cli.Context, jobs []*cofferv1.Job) {
 	t := c.Table([]string{"job", "attempt", "wallet", "state", "amount", "held", "charged", "refunded", "currency", "created"},
 		"attempt", "amount", "held", "charged", "refunded")
 	for _, a := range jobs {
-		cur, state := a.GetCurrency(), terminal.Enum(a.GetState(), "JOB_STATE_")
-		if a.GetOverdue() {
-			state += " (overdue)"
-		}
-		t.Row(a.GetJobId(), a.GetAttempt(), a.GetWallet(), state, terminal.Major(a.GetAmountMinor(), cur), terminal.Major(a.GetHeldMinor(), cur),
+		cur := a.GetCurrency()
+		t.Row(a.GetJobId(), a.GetAttempt(), a.GetWallet(), chargeState(a), terminal.Major(a.GetAmountMinor(), cur), terminal.Major(a.GetHeldMinor(), cur),
 			terminal.Major(a.GetChargedMinor(), cur), terminal.Major(a.GetRefundedMinor(), cur), cur, terminal.Timestamp(a.GetCreateTime()))
 	}
 	t.Print()
+}
+
+// chargeState returns a text such as "held (running 200)" or "delivered (final, 0.30 unpaid)".
+func chargeState(a *cofferv1.Job) string {
+	var notes []string
+	if a.GetOverdue() {
+		notes = append(notes, "overdue")
+	}
+
+	switch stage := terminal.Enum(a.GetStage(), "CHARGE_STAGE_"); {
+	case a.GetStage() == cofferv1.ChargeStage_CHARGE_STAGE_UNSPECIFIED:
+	case a.GetHeldMinor() > 0:
+		notes = append(notes, stage+" "+terminal.Major(a.GetRunningMinor(), a.GetCurrency()))
+	default:
+		notes = append(notes, stage)
+	}
+
+	if unpaid := a.GetUnpaidMinor(); unpaid > 0 {
+		notes = append(notes, terminal.Major(unpaid, a.GetCurrency())+" unpaid")
+	}
+
+	state := terminal.Enum(a.GetState(), "JOB_STATE_")
+	if notes == nil {
+		return state
+	}
+	return state + " (" + strings.Join(notes, ", ") + ")"
 }
 
 func printExpired(c *cli.Context, o *cofferv1.Outcome, currency string) {

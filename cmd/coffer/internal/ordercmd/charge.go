@@ -188,7 +188,7 @@ type chargeHold struct {
 
 func (chargeHold) Help() string {
 	return `Use a hold when the cost is known only afterwards, then settle or release it. Otherwise the
-hold returns to the wallet automatically after --ttl.
+hold ends automatically after --ttl, and bills only its running total or rejected settlement.
 
 Example:
   coffer charge hold j-2 --wallet acme --amount 50 --ttl 1h`
@@ -223,49 +223,6 @@ func (costFlags) Check(given map[string]bool) error {
 		return errors.New("an amount is required; pass --amount 12.34 or --minor 1234")
 	}
 	return nil
-}
-
-type chargeSettle struct {
-	chargeArgs          `embed:""`
-	costFlags           `embed:""`
-	Partial             bool   `help:"Keep the rest held for further settlements."`
-	Operation           string `help:"Operation ID that distinguishes a charge's settlements. Each ID settles once." placeholder:"ID"`
-	usageFlags          `embed:""`
-	cli.CorrelationFlag `embed:""`
-	cli.DryRunFlag      `embed:""`
-}
-
-func (chargeSettle) Help() string {
-	return `The unused part of the hold returns to the wallet. The cost may be zero.
-
-Repeating the command has no effect and returns the original response, so give each
-settlement its own --operation.
-
-Examples:
-  coffer charge settle j-2 --amount 42
-  coffer charge settle j-3 --amount 10 --partial --operation part-1`
-}
-
-func (j *chargeSettle) Run(c *cli.Context) error {
-	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		amount, err := j.amountOf(ctx, s, cli.AmountFlags(j.costFlags))
-		if err != nil {
-			return err
-		}
-		req := &cofferv1.SettleRequest{
-			JobId: j.Job, Attempt: j.Attempt, AmountMinor: new(amount), Partial: j.Partial, OperationId: j.Operation, CorrelationId: j.Correlation,
-			Usage: j.usage(),
-		}
-		if j.DryRun {
-			return display.Preview(ctx, c, s, req)
-		}
-		o, err := s.Settle(ctx, req)
-		op := repeatableOp{"settlement", "operation", j.Operation}
-		if j.Partial {
-			op.warnIfReplayed(c, o)
-		}
-		return op.explainConflict(display.ChargeOutcome(ctx, c, s, o, err))
-	})
 }
 
 type chargeRelease struct {

@@ -19,11 +19,8 @@ func (chargeExtend) Help() string {
 	return `Use this for work that outlasts its hold. The time to live counts from now, within the wallet's
 maximum hold lifetime. A hold is never shortened.
 
-Repeating the command has no effect and returns the original response, so give each
-extension its own --operation.
-
 Example:
-  coffer charge extend j-2 --ttl 2h --operation e-1`
+  coffer charge extend j-2 --ttl 2h`
 }
 
 func (j *chargeExtend) Run(c *cli.Context) error {

@@ -23,11 +23,17 @@ type bill struct {
 	unpaid map[string]*cofferv1.SettleRequest
 	// priced is set once the work has been charged for good, after which a settlement says nothing.
 	priced bool
+	// hasTotal is set once a settlement has had a stage. The audit and the wallet explorer check those charges.
+	hasTotal bool
 }
 
 func (b *bill) hear(x exchange) {
 	reason := ledger.Code(x.rejection.GetReason())
-	if r, settles := x.request.(*cofferv1.SettleRequest); settles && reason != "" {
+	switch r, settles := x.request.(*cofferv1.SettleRequest); {
+	case r.GetStage() != 0:
+		b.hasTotal = b.hasTotal || reason == ""
+		return
+	case settles && reason != "":
 		b.hearRejected(r, reason)
 		return
 	}
@@ -115,7 +121,7 @@ func billsOf(history []exchange) map[string]*bill {
 func deliveredWorkIsBilled(n *node, history []exchange) error {
 	for id, b := range billsOf(history) {
 		hasCase := slices.ContainsFunc(n.seen.cases, func(c casefile.Case) bool { return c.ID() == "UNPAID_WORK/"+id })
-		if !b.delivered || hasCase {
+		if !b.delivered || b.hasTotal || hasCase {
 			continue
 		}
 

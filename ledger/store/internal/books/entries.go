@@ -44,7 +44,7 @@ func (b *Books) Apply(c *ledger.Command, d *ledger.Decision, bucket, sink *Bucke
 		if d.Entry.Type.Opens() && len(d.Attempt.Attributes) > 0 {
 			bucket.attributes = append(bucket.attributes, schema.EntryAttributes{Seq: d.Entry.Seq, Attributes: d.Attempt.Attributes})
 		}
-		setsExpiry := c.Op.Opens() || c.Op == ledger.OpExtend || c.Op == ledger.OpAdjust
+		setsExpiry := c.Op.Opens() || d.Entry.Type == ledger.EntryExtend || c.Op == ledger.OpAdjust
 		if setsExpiry && d.Attempt.State == ledger.StateReserved {
 			b.addDue(c, d)
 		}

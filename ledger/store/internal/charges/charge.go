@@ -22,7 +22,7 @@ func countsByItself(en *ledger.Entry) bool {
 // its earliest entry among them, so counts is false for the others. The attempt is nil if it is archived.
 func NetCost(en *ledger.Entry, a *ledger.Attempt, first, last uint64) (cost int64, counts bool) {
 	l, counts := lineOf(en, a.Costs(), first, last)
-	return l.Spent, counts
+	return l.Spent, counts && !l.IsEmpty()
 }
 
 // Line is what the charges with one value of an attribute have spent in a range of entries.
@@ -32,6 +32,20 @@ type Line struct {
 	Tokens       ledger.Tokens
 	// Earlier is set if the line is about a single charge that has entries before the range. It lists those, ascending.
 	Earlier []uint64
+	// Recount is then by how much the range changes the count of those entries: -1 if it cancels the charge, and 1 if it
+	// revives it.
+	Recount int64
+}
+
+// IsEmpty reports whether the line adds nothing to a sum.
+func (l Line) IsEmpty() bool { return l.Count == 0 && l.Spent == 0 && l.Tokens == ledger.Tokens{} }
+
+// countAfter returns how often a charge counts if c is its last cost.
+func countAfter(c ledger.Cost) int64 {
+	if c.Cancels {
+		return 0
+	}
+	return 1
 }
 
 // lineOf is like [NetCost] for some costs of the attempt, and returns a line without a value.
@@ -39,11 +53,14 @@ func lineOf(en *ledger.Entry, costs []ledger.Cost, first, last uint64) (l Line, 
 	l.Count = 1
 
 	var earliest uint64
+	var countBefore int64
 	for _, c := range costs {
 		switch {
 		case c.Seq < first:
 			l.Earlier = append(l.Earlier, c.Seq)
+			countBefore = countAfter(c)
 		case c.Seq <= last:
+			l.Count = countAfter(c)
 			earliest = cmp.Or(earliest, c.Seq)
 			l.Spent, l.Tokens = l.Spent+c.Spent, l.Tokens.Plus(c.Tokens)
 		}
@@ -53,6 +70,10 @@ func lineOf(en *ledger.Entry, costs []ledger.Cost, first, last uint64) (l Line, 
 	if earliest == 0 { // there are no receipts, so the entry stands alone
 		l.Spent = en.Delta.Committed - en.Delta.Reversed
 		return l, countsByItself(en)
+	}
+
+	if len(l.Earlier) > 0 {
+		l.Recount = l.Count - countBefore
 	}
 	return l, earliest == en.Seq
 }
@@ -119,11 +140,14 @@ func (g Grouping) partsAt(seq uint64, costs []ledger.Cost, defaultModel string) 
 }
 
 // Since returns the line as part of a longer range, which begins at the entry first. If that range counts the charge at
-// an earlier entry, countedAt is that entry, and the line only corrects the amount.
+// an earlier entry, countedAt is that entry, and the line only corrects what counts there.
 func (l Line) Since(first uint64) (_ Line, countedAt uint64) {
 	outside, _ := slices.BinarySearch(l.Earlier, first)
 	if outside == len(l.Earlier) {
 		return l, 0
 	}
-	return Line{Value: l.Value, Spent: l.Spent, Tokens: l.Tokens, Earlier: l.Earlier[:outside]}, l.Earlier[outside]
+
+	countedAt = l.Earlier[outside]
+	l.Count, l.Earlier = l.Recount, l.Earlier[:outside]
+	return l, countedAt
 }

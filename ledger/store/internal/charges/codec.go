@@ -10,20 +10,22 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// These marks precede the columns of a row whose lines have tokens, and also costs. No attribute has such a name.
+// These marks precede the columns of a row whose lines have tokens, costs or recounts. No attribute has such a name.
 const (
-	tokensMark = "+"
-	costsMark  = "$"
+	tokensMark   = "+"
+	costsMark    = "$"
+	recountsMark = "#"
 )
 
 // usageFields says what the lines of a row have of their usage.
-type usageFields struct{ tokens, costs bool }
+type usageFields struct{ tokens, costs, recounts bool }
 
 func (t *totals) usageFields() (has usageFields) {
 	for _, lines := range t.columns {
 		for _, l := range lines {
 			has.tokens = has.tokens || l.Tokens != ledger.Tokens{}
 			has.costs = has.costs || l.Tokens.CostMicros != 0
+			has.recounts = has.recounts || l.Recount != 0
 		}
 	}
 	return has
@@ -38,6 +40,9 @@ func (t *totals) encode() []byte {
 	}
 	if has.costs {
 		row = row.Str(costsMark)
+	}
+	if has.recounts {
+		row = row.Str(recountsMark)
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(t.columns)) {
@@ -66,6 +71,9 @@ func appendLines(row schema.Key, lines []Line, has usageFields) schema.Key {
 		if has.costs {
 			row = row.Uint(uint64(l.Tokens.CostMicros))
 		}
+		if has.recounts {
+			row = row.Uint(uint64(l.Recount))
+		}
 	}
 	return row
 }
@@ -86,6 +94,8 @@ func decode(row []byte) *totals {
 			has.tokens = true
 		case costsMark:
 			has.costs = true
+		case recountsMark:
+			has.recounts = true
 		default:
 			t.columns[name] = readLines(r, has)
 		}
@@ -113,6 +123,9 @@ func readLines(r *schema.KeyReader, has usageFields) []Line {
 		}
 		if has.costs {
 			l.Tokens.CostMicros = int64(r.Uint())
+		}
+		if has.recounts {
+			l.Recount = int64(r.Uint())
 		}
 		lines = append(lines, l)
 	}

@@ -54,7 +54,7 @@ func totalsOf(en costEntry, a *ledger.Attempt, leaf span) *totals {
 	for _, attribute := range a.Attributes {
 		t.columns[attribute.Name] = withValue(attribute.Value)
 	}
-	if namesModel := a.UsageIn(0, math.MaxUint64).Model != ""; namesModel {
+	if slices.ContainsFunc(a.Costs(), func(c ledger.Cost) bool { return c.Model != "" }) {
 		t.columns[ledger.ModelAttribute] = byModel
 	}
 	return t

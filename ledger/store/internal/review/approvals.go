@@ -71,6 +71,9 @@ func (s *Desk) putRequest(cur, next *approval.Request) error {
 // AdmitBenefit handles the approval of a command on a benefit. d is the command's decision in the view v. It returns a
 // rejection if approval is missing, or an engine error.
 func (s *Desk) AdmitBenefit(c *ledger.Command, v *ledger.View, d *ledger.Decision) error {
+	if c.Stage != 0 {
+		return s.admitTotal(c, v, d)
+	}
 	if !c.Approvable() || d.Rejection != nil || d.Result.Replayed || c == s.Exempt {
 		return s.closeRequest(c, d.Rejection, d.Result.Void)
 	}

@@ -99,7 +99,10 @@ func (s *Desk) prefetchCases() error {
 		if target := resolveTarget(c); target != nil {
 			c = target
 		}
-		if c.Approvable() {
+		if c.Key.IsCharge() { // a total may leave a rest, also on an attempt that it opens
+			possible = append(possible, casefile.Case{Tenant: c.Key.Tenant, Kind: casefile.UnpaidWork, Subject: casefile.SubjectOf(c.Key, c.Attempt)})
+		}
+		if c.Approvable() || c.Stage != 0 {
 			possible = append(possible, casefile.Case{Tenant: tenantOf(c), Kind: casefile.ApprovalAsked, Subject: approval.IDOf(c)})
 		}
 		res := s.reservations.Reservation(c.Key)

@@ -27,6 +27,8 @@ type Rows struct {
 
 	// siblings holds the reads of prefetchSiblings, by the key of their Reserve. It is allocated on first use.
 	siblings map[ledger.OrderKey]kv.Rows
+	// corrections holds the reads of PrefetchCorrection. It is allocated on first use.
+	corrections map[ledger.OrderKey]kv.Value
 
 	receipts    cell.Map[receiptID, Receipt]
 	allocations cell.Map[allocationID, cell.Cell[*ledger.Allocation]]

@@ -116,9 +116,11 @@ type ForwardedCommand struct {
 	// True if the caller has marked the command as resent after a restore.
 	Resent bool `protobuf:"varint,13,opt,name=resent,proto3" json:"resent,omitempty"`
 	// A field that the caller has left out although it has no safe default. The command can then only repeat an earlier one.
-	Omitted       string `protobuf:"bytes,14,opt,name=omitted,proto3" json:"omitted,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Omitted string `protobuf:"bytes,14,opt,name=omitted,proto3" json:"omitted,omitempty"`
+	// True for a gateway's total, which may lower only a recent charge.
+	LowersOnlyRecent bool `protobuf:"varint,15,opt,name=lowers_only_recent,json=lowersOnlyRecent,proto3" json:"lowers_only_recent,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ForwardedCommand) Reset() {
@@ -258,6 +260,13 @@ func (x *ForwardedCommand) GetOmitted() string {
 		return x.Omitted
 	}
 	return ""
+}
+
+func (x *ForwardedCommand) GetLowersOnlyRecent() bool {
+	if x != nil {
+		return x.LowersOnlyRecent
+	}
+	return false
 }
 
 type isForwardedCommand_Command interface {
@@ -875,7 +884,7 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x16ForwardCommandsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x15\n" +
 	"\x06to_run\x18\x02 \x01(\x04R\x05toRun\x127\n" +
-	"\bcommands\x18\x03 \x03(\v2\x1b.coffer.v1.ForwardedCommandR\bcommands\"\x80\x04\n" +
+	"\bcommands\x18\x03 \x03(\v2\x1b.coffer.v1.ForwardedCommandR\bcommands\"\xae\x04\n" +
 	"\x10ForwardedCommand\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12,\n" +
 	"\x06client\x18\x02 \x01(\v2\x12.coffer.v1.CommandH\x00R\x06client\x123\n" +
@@ -892,7 +901,8 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"needs_live\x18\f \x01(\bR\tneedsLive\x12\x16\n" +
 	"\x06resent\x18\r \x01(\bR\x06resent\x12\x18\n" +
-	"\aomitted\x18\x0e \x01(\tR\aomittedB\t\n" +
+	"\aomitted\x18\x0e \x01(\tR\aomitted\x12,\n" +
+	"\x12lowers_only_recent\x18\x0f \x01(\bR\x10lowersOnlyRecentB\t\n" +
 	"\acommand\"\x97\x04\n" +
 	"\rOrderProgress\x12\x16\n" +
 	"\x06resume\x18\x01 \x01(\bR\x06resume\x12\x12\n" +

@@ -5351,17 +5351,19 @@ type SettleRequest struct {
 	JobId string `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	// The attempt number that the Hold or Charge had.
 	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Optional. Saves the server a lookup. Must match the job's wallet.
+	// Optional. Saves the server a lookup. Must match the job's wallet. A total may name a wallet that was merged into it.
 	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// The actual cost. Required. 0 releases the hold and records that the job was delivered at no cost.
+	// The actual cost. Required. 0 releases the hold and records that the job was delivered at no cost. A total of 0 without
+	// tokens counts as no charge.
 	AmountMinor *int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
-	// If true, the remainder stays held for further settlements.
+	// If true, the remainder stays held for further settlements. Requires operation_id. The charge then takes no total.
 	Partial bool `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
 	// Distinguishes multiple settlements of one job. Settlements without an id share one idempotency key: the same values
 	// are a replay, and different values are a conflict.
 	OperationId string `protobuf:"bytes,6,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
-	// The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens add up over
-	// its settlements, each of which counts for its own model.
+	// The model and its tokens, for statements and exports. With a stage, it replaces the usage of earlier totals, so state
+	// all of it each time. Without one, the usage of the first request stands, and a job's tokens add up over its
+	// settlements, each of which counts for its own model.
 	Usage *ModelUsage `protobuf:"bytes,7,opt,name=usage,proto3" json:"usage,omitempty"`
 	// If set, amount_minor and usage are the charge's totals so far. Totals may be repeated, and may arrive in any order.
 	// They exclude partial and operation_id.

@@ -4007,7 +4007,7 @@ type ExtendRequest struct {
 	// The new time to live, measured from now. A hold is never shortened.
 	Ttl *durationpb.Duration `protobuf:"bytes,5,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	// Distinguishes multiple extensions. Extensions without an id share one idempotency key: the same ttl is a replay and
-	// extends nothing, and a different ttl is a conflict.
+	// extends nothing, and a different ttl is a conflict. For the hold of a charge, they are never a replay.
 	OperationId string `protobuf:"bytes,6,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`

@@ -2901,7 +2901,8 @@ class ExtendRequest(TypedDict, total=False):
     #: The new time to live, measured from now. A hold is never shortened.
     ttl: Duration
     #: Distinguishes multiple extensions. Extensions without an id share one idempotency key: the same ttl is a
-    #: replay and extends nothing, and a different ttl is a conflict.
+    #: replay and extends nothing, and a different ttl is a conflict. For the hold of a charge, they are never a
+    #: replay.
     operation_id: str
     #: An id for tracing. It does not affect the result.
     correlation_id: str
@@ -3250,17 +3251,21 @@ class SettleRequest(TypedDict, total=False):
     job_id: str
     #: The attempt number that the Hold or Charge had.
     attempt: int
-    #: Optional. Saves the server a lookup. Must match the job's wallet.
+    #: Optional. Saves the server a lookup. Must match the job's wallet. A total may name a wallet that was merged
+    #: into it.
     wallet: str
-    #: The actual cost. Required. 0 releases the hold and records that the job was delivered at no cost.
+    #: The actual cost. Required. 0 releases the hold and records that the job was delivered at no cost. A total of
+    #: 0 without tokens counts as no charge.
     amount_minor: int
-    #: If true, the remainder stays held for further settlements.
+    #: If true, the remainder stays held for further settlements. Requires operation_id. The charge then takes no
+    #: total.
     partial: bool
     #: Distinguishes multiple settlements of one job. Settlements without an id share one idempotency key: the same
     #: values are a replay, and different values are a conflict.
     operation_id: str
-    #: The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens
-    #: add up over its settlements, each of which counts for its own model.
+    #: The model and its tokens, for statements and exports. With a stage, it replaces the usage of earlier totals,
+    #: so state all of it each time. Without one, the usage of the first request stands, and a job's tokens add up
+    #: over its settlements, each of which counts for its own model.
     usage: ModelUsage
     #: If set, amount_minor and usage are the charge's totals so far. Totals may be repeated, and may arrive in any
     #: order. They exclude partial and operation_id.

@@ -1594,6 +1594,8 @@ class CreditService(Service):
         A reclaim takes the same credits that the refund returned, even if they have expired since. Beyond the debt
         cap, it is rejected with DEBT_CAP and opens an UNPAID_WORK case. Send it again once the wallet has credits.
 
+        If the charge has a total, a reclaim only collects its unpaid rest.
+
         wallet: Optional. Saves the server a lookup. Must match the job's wallet.
 
         correlation_id: An id for tracing. It does not affect the result.
@@ -1621,11 +1623,11 @@ class CreditService(Service):
         work can cost, and start only if the call succeeds. Afterwards call Settle, or ReleaseHold if the work has
         failed.
 
-        A hold that expires bills nothing. A rejection for insufficient credit is final even after a top-up, so try
-        again with a new job_id or the next attempt.
+        A hold that expires bills its running total or its rejected settlement, and otherwise nothing. A rejection
+        for insufficient credit is final even after a top-up, so try again with a new job_id or the next attempt.
 
-        To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the
-        benefit key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
+        Running totals keep a hold alive; see Settle. To extend it by a time of your choice, call
+        ReservationService.Extend with the job's ID as order_id and the benefit key "$job".
 
         job_id: A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a
         retry.
@@ -1678,26 +1680,35 @@ class CreditService(Service):
         ended. What the wallet lacks becomes debt, up to its debt cap; see WalletPolicy. Held credits still pay if
         their grant has expired meanwhile.
 
-        A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less.
-        If the hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the
-        recorded cost.
+        With a stage, the amount and the usage are the charge's totals so far. Send running totals during the work,
+        an ended total when it stops, and a final total if you learn the true cost later. They may arrive in any
+        order. An ended or final total bills or refunds the difference to what is billed, and a refund may need
+        approval. It bills what fits the wallet. The rest is unpaid_minor and opens an UNPAID_WORK case, until a
+        repeat or Reclaim collects it.
+
+        Without a stage, a settlement is final, and is accepted or rejected whole. A rejected settlement keeps the
+        hold and records its cost. Repeat it once there is room, or settle for less. If the hold expires first, it
+        bills what fits of that cost. If it is released, the whole cost gets the case.
 
         job_id: The id of the charge.
 
         attempt: The attempt number that the Hold or Charge had.
 
-        wallet: Optional. Saves the server a lookup. Must match the job's wallet.
+        wallet: Optional. Saves the server a lookup. Must match the job's wallet. A total may name a wallet that was
+        merged into it.
 
         amount_minor: The actual cost. Required. 0 releases the hold and records that the job was delivered at no
-        cost.
+        cost. A total of 0 without tokens counts as no charge.
 
-        partial: If true, the remainder stays held for further settlements.
+        partial: If true, the remainder stays held for further settlements. Requires operation_id. The charge then
+        takes no total.
 
         operation_id: Distinguishes multiple settlements of one job. Settlements without an id share one idempotency
         key: the same values are a replay, and different values are a conflict.
 
-        usage: The model and its tokens, for statements and exports. The usage of the first request stands. A job's
-        tokens add up over its settlements, each of which counts for its own model.
+        usage: The model and its tokens, for statements and exports. With a stage, it replaces the usage of earlier
+        totals, so state all of it each time. Without one, the usage of the first request stands, and a job's tokens
+        add up over its settlements, each of which counts for its own model.
 
         stage: If set, amount_minor and usage are the charge's totals so far. Totals may be repeated, and may arrive
         in any order. They exclude partial and operation_id.
@@ -1736,7 +1747,8 @@ class CreditService(Service):
         """ReleaseHold returns held credits to the wallet, so that the customer pays nothing. Call it when the work
         has failed.
 
-        If the release arrives before its Charge or Hold, that Charge or Hold is rejected.
+        The release drops a running total, but a later ended or final total still bills. If the release arrives
+        before its Charge or Hold, that Charge or Hold is rejected.
 
         job_id: The id of the charge.
 
@@ -2913,7 +2925,8 @@ class ReservationService(Service):
         ttl: The new time to live, measured from now. A hold is never shortened.
 
         operation_id: Distinguishes multiple extensions. Extensions without an id share one idempotency key: the
-        same ttl is a replay and extends nothing, and a different ttl is a conflict.
+        same ttl is a replay and extends nothing, and a different ttl is a conflict. For the hold of a charge, they
+        are never a replay.
 
         correlation_id: An id for tracing. It does not affect the result.
         """

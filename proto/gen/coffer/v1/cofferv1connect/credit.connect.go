@@ -350,15 +350,17 @@ type CreditServiceClient interface {
 	//
 	// A reclaim takes the same credits that the refund returned, even if they have expired since. Beyond the debt cap, it
 	// is rejected with DEBT_CAP and opens an UNPAID_WORK case. Send it again once the wallet has credits.
+	//
+	// If the charge has a total, a reclaim only collects its unpaid rest.
 	Reclaim(context.Context, *v1.CreditServiceReclaimRequest) (*v1.CreditServiceReclaimResponse, error)
 	// Hold sets credits aside for a piece of work, so that other work cannot spend them. Hold the most that the work can
 	// cost, and start only if the call succeeds. Afterwards call Settle, or ReleaseHold if the work has failed.
 	//
-	// A hold that expires bills nothing. A rejection for insufficient credit is final even after a top-up, so try again
-	// with a new job_id or the next attempt.
+	// A hold that expires bills its running total or its rejected settlement, and otherwise nothing. A rejection for
+	// insufficient credit is final even after a top-up, so try again with a new job_id or the next attempt.
 	//
-	// To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the benefit
-	// key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
+	// Running totals keep a hold alive; see Settle. To extend it by a time of your choice, call ReservationService.Extend
+	// with the job's ID as order_id and the benefit key "$job".
 	Hold(context.Context, *v1.HoldRequest) (*v1.HoldResponse, error)
 	// Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until Coffer
 	// answers: the customer pays only once.
@@ -367,13 +369,20 @@ type CreditServiceClient interface {
 	// the wallet lacks becomes debt, up to its debt cap; see WalletPolicy. Held credits still pay if their grant has
 	// expired meanwhile.
 	//
-	// A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the
-	// hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
+	// With a stage, the amount and the usage are the charge's totals so far. Send running totals during the work, an ended
+	// total when it stops, and a final total if you learn the true cost later. They may arrive in any order. An ended or
+	// final total bills or refunds the difference to what is billed, and a refund may need approval. It bills what fits
+	// the wallet. The rest is unpaid_minor and opens an UNPAID_WORK case, until a repeat or Reclaim collects it.
+	//
+	// Without a stage, a settlement is final, and is accepted or rejected whole. A rejected settlement keeps the hold and
+	// records its cost. Repeat it once there is room, or settle for less. If the hold expires first, it bills what fits of
+	// that cost. If it is released, the whole cost gets the case.
 	Settle(context.Context, *v1.SettleRequest) (*v1.SettleResponse, error)
 	// ReleaseHold returns held credits to the wallet, so that the customer pays nothing. Call it when the work has
 	// failed.
 	//
-	// If the release arrives before its Charge or Hold, that Charge or Hold is rejected.
+	// The release drops a running total, but a later ended or final total still bills. If the release arrives before its
+	// Charge or Hold, that Charge or Hold is rejected.
 	ReleaseHold(context.Context, *v1.ReleaseHoldRequest) (*v1.ReleaseHoldResponse, error)
 	GetJob(context.Context, *v1.GetJobRequest) (*v1.GetJobResponse, error)
 }
@@ -482,15 +491,17 @@ type CreditServiceHandler interface {
 	//
 	// A reclaim takes the same credits that the refund returned, even if they have expired since. Beyond the debt cap, it
 	// is rejected with DEBT_CAP and opens an UNPAID_WORK case. Send it again once the wallet has credits.
+	//
+	// If the charge has a total, a reclaim only collects its unpaid rest.
 	Reclaim(context.Context, *v1.CreditServiceReclaimRequest) (*v1.CreditServiceReclaimResponse, error)
 	// Hold sets credits aside for a piece of work, so that other work cannot spend them. Hold the most that the work can
 	// cost, and start only if the call succeeds. Afterwards call Settle, or ReleaseHold if the work has failed.
 	//
-	// A hold that expires bills nothing. A rejection for insufficient credit is final even after a top-up, so try again
-	// with a new job_id or the next attempt.
+	// A hold that expires bills its running total or its rejected settlement, and otherwise nothing. A rejection for
+	// insufficient credit is final even after a top-up, so try again with a new job_id or the next attempt.
 	//
-	// To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the benefit
-	// key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
+	// Running totals keep a hold alive; see Settle. To extend it by a time of your choice, call ReservationService.Extend
+	// with the job's ID as order_id and the benefit key "$job".
 	Hold(context.Context, *v1.HoldRequest) (*v1.HoldResponse, error)
 	// Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until Coffer
 	// answers: the customer pays only once.
@@ -499,13 +510,20 @@ type CreditServiceHandler interface {
 	// the wallet lacks becomes debt, up to its debt cap; see WalletPolicy. Held credits still pay if their grant has
 	// expired meanwhile.
 	//
-	// A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the
-	// hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
+	// With a stage, the amount and the usage are the charge's totals so far. Send running totals during the work, an ended
+	// total when it stops, and a final total if you learn the true cost later. They may arrive in any order. An ended or
+	// final total bills or refunds the difference to what is billed, and a refund may need approval. It bills what fits
+	// the wallet. The rest is unpaid_minor and opens an UNPAID_WORK case, until a repeat or Reclaim collects it.
+	//
+	// Without a stage, a settlement is final, and is accepted or rejected whole. A rejected settlement keeps the hold and
+	// records its cost. Repeat it once there is room, or settle for less. If the hold expires first, it bills what fits of
+	// that cost. If it is released, the whole cost gets the case.
 	Settle(context.Context, *v1.SettleRequest) (*v1.SettleResponse, error)
 	// ReleaseHold returns held credits to the wallet, so that the customer pays nothing. Call it when the work has
 	// failed.
 	//
-	// If the release arrives before its Charge or Hold, that Charge or Hold is rejected.
+	// The release drops a running total, but a later ended or final total still bills. If the release arrives before its
+	// Charge or Hold, that Charge or Hold is rejected.
 	ReleaseHold(context.Context, *v1.ReleaseHoldRequest) (*v1.ReleaseHoldResponse, error)
 	GetJob(context.Context, *v1.GetJobRequest) (*v1.GetJobResponse, error)
 }

@@ -2977,21 +2977,22 @@ export type SettleRequest = Message<"coffer.v1.SettleRequest"> & {
   attempt: number;
 
   /**
-   * Optional. Saves the server a lookup. Must match the job's wallet.
+   * Optional. Saves the server a lookup. Must match the job's wallet. A total may name a wallet that was merged into it.
    *
    * @generated from field: string wallet = 3;
    */
   wallet: string;
 
   /**
-   * The actual cost. Required. 0 releases the hold and records that the job was delivered at no cost.
+   * The actual cost. Required. 0 releases the hold and records that the job was delivered at no cost. A total of 0 without
+   * tokens counts as no charge.
    *
    * @generated from field: optional int64 amount_minor = 4;
    */
   amountMinor?: bigint | undefined;
 
   /**
-   * If true, the remainder stays held for further settlements.
+   * If true, the remainder stays held for further settlements. Requires operation_id. The charge then takes no total.
    *
    * @generated from field: bool partial = 5;
    */
@@ -3006,8 +3007,9 @@ export type SettleRequest = Message<"coffer.v1.SettleRequest"> & {
   operationId: string;
 
   /**
-   * The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens add up over
-   * its settlements, each of which counts for its own model.
+   * The model and its tokens, for statements and exports. With a stage, it replaces the usage of earlier totals, so state
+   * all of it each time. Without one, the usage of the first request stands, and a job's tokens add up over its
+   * settlements, each of which counts for its own model.
    *
    * @generated from field: coffer.v1.ModelUsage usage = 7;
    */
@@ -3827,6 +3829,8 @@ export const CreditService: GenService<{
    * A reclaim takes the same credits that the refund returned, even if they have expired since. Beyond the debt cap, it
    * is rejected with DEBT_CAP and opens an UNPAID_WORK case. Send it again once the wallet has credits.
    *
+   * If the charge has a total, a reclaim only collects its unpaid rest.
+   *
    * @generated from rpc coffer.v1.CreditService.Reclaim
    */
   reclaim: {
@@ -3838,11 +3842,11 @@ export const CreditService: GenService<{
    * Hold sets credits aside for a piece of work, so that other work cannot spend them. Hold the most that the work can
    * cost, and start only if the call succeeds. Afterwards call Settle, or ReleaseHold if the work has failed.
    *
-   * A hold that expires bills nothing. A rejection for insufficient credit is final even after a top-up, so try again
-   * with a new job_id or the next attempt.
+   * A hold that expires bills its running total or its rejected settlement, and otherwise nothing. A rejection for
+   * insufficient credit is final even after a top-up, so try again with a new job_id or the next attempt.
    *
-   * To keep the credits held for longer, call ReservationService.Extend with the job's ID as order_id and the benefit
-   * key "$job". Give each extension its own operation_id, or it is a replay and extends nothing.
+   * Running totals keep a hold alive; see Settle. To extend it by a time of your choice, call ReservationService.Extend
+   * with the job's ID as order_id and the benefit key "$job".
    *
    * @generated from rpc coffer.v1.CreditService.Hold
    */
@@ -3859,8 +3863,14 @@ export const CreditService: GenService<{
    * the wallet lacks becomes debt, up to its debt cap; see WalletPolicy. Held credits still pay if their grant has
    * expired meanwhile.
    *
-   * A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the
-   * hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
+   * With a stage, the amount and the usage are the charge's totals so far. Send running totals during the work, an ended
+   * total when it stops, and a final total if you learn the true cost later. They may arrive in any order. An ended or
+   * final total bills or refunds the difference to what is billed, and a refund may need approval. It bills what fits
+   * the wallet. The rest is unpaid_minor and opens an UNPAID_WORK case, until a repeat or Reclaim collects it.
+   *
+   * Without a stage, a settlement is final, and is accepted or rejected whole. A rejected settlement keeps the hold and
+   * records its cost. Repeat it once there is room, or settle for less. If the hold expires first, it bills what fits of
+   * that cost. If it is released, the whole cost gets the case.
    *
    * @generated from rpc coffer.v1.CreditService.Settle
    */
@@ -3873,7 +3883,8 @@ export const CreditService: GenService<{
    * ReleaseHold returns held credits to the wallet, so that the customer pays nothing. Call it when the work has
    * failed.
    *
-   * If the release arrives before its Charge or Hold, that Charge or Hold is rejected.
+   * The release drops a running total, but a later ended or final total still bills. If the release arrives before its
+   * Charge or Hold, that Charge or Hold is rejected.
    *
    * @generated from rpc coffer.v1.CreditService.ReleaseHold
    */

@@ -2342,7 +2342,7 @@ export type ExtendRequest = Message<"coffer.v1.ExtendRequest"> & {
 
   /**
    * Distinguishes multiple extensions. Extensions without an id share one idempotency key: the same ttl is a replay and
-   * extends nothing, and a different ttl is a conflict.
+   * extends nothing, and a different ttl is a conflict. For the hold of a charge, they are never a replay.
    *
    * @generated from field: string operation_id = 6;
    */
