@@ -231,6 +231,8 @@ func (p *product) observe() (v view) {
 			others = append(others, c.GetKind())
 		}
 	}
+
+	slices.Sort(others)
 	v.differences, v.otherCases = strings.Join(differences, ", "), strings.Join(others, ", ")
 	return v
 }
