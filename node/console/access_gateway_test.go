@@ -35,7 +35,7 @@ func TestGatewayBillsAndGrantsNothing(t *testing.T) {
 		{`"release_hold":{"job_id":"e"}`, true},
 		{`"charge":{"job_id":"f",` + paying + `}`, true},
 		{`"refund":{"job_id":"c","refund_id":"r","amount_minor":100}`, false},
-		{`"reclaim_charge":{"job_id":"b","operation_id":"r","amount_minor":1}`, false},
+		{`"reclaim_charge":{"job_id":"b"}`, false},
 		{`"reserve":{"order_id":"o","benefit_key":"k","budget":"acme","currency":"BRL","amount_minor":1}`, false},
 		{`"refund_order":{"order_id":"c","refund_id":"r","everything":true}`, false},
 	} {
