@@ -3,6 +3,7 @@ package console_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -51,6 +52,33 @@ func TestGatewayBillsAndGrantsNothing(t *testing.T) {
 	// 1,000 - 1 - 100 - 10 - 100 = 789.
 	if got := o.valueOf("balance_minor", o.do("meter", `CreditService/GetWallet {"wallet":"acme"}`)); got != "789" {
 		t.Errorf("the wallet has %s, want 789", got)
+	}
+}
+
+func TestGatewayLowersOnlyRecentCharges(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	o.key(o.at, &cofferv1.CreateKeyRequest{Name: "meter", Roles: []string{"gateway"}})
+	o.do("operator",
+		`CreditService/CreateWallet {"wallet":"acme","currency":"BRL"}`,
+		`CreditService/Grant {"wallet":"acme","idempotency_key":"pack","amount_minor":1000,"currency":"BRL"}`)
+
+	final := func(amount string) string {
+		return `{"job_id":"a","wallet":"acme","currency":"BRL","stage":"CHARGE_STAGE_FINAL","amount_minor":` + amount + `}`
+	}
+	o.do("meter", "CreditService/Settle "+final("100"), "CreditService/Settle "+final("90"))
+
+	o.Clock.Advance(ledger.RecentCharge + time.Minute)
+	o.do("meter", "CreditService/Settle "+final("95"))
+	o.refused(ledger.PermissionDenied, "meter", "CreditService/Settle "+final("1"))
+
+	response := o.do("meter", `ReservationService/Execute {"commands":[{"settle":`+final("2")+`}]}`)
+	if !strings.Contains(response, string(ledger.PermissionDenied)) {
+		t.Errorf("Execute lowers an old charge: %s", response)
+	}
+
+	if got := o.valueOf("amount_minor", o.do("operator", "CreditService/Settle "+final("80"))); got != "15" {
+		t.Errorf("an operator's total refunds %s, want 15", got)
 	}
 }
 

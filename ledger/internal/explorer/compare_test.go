@@ -37,7 +37,26 @@ func (p *product) step(s *model.State, e model.Event) (*model.State, error) {
 	case err != nil && (accepted || !isRefusal(err)):
 		return nil, errors.New(storetest.Causes(err))
 	}
-	return next, p.compareWallets(next)
+	return next, cmp.Or(p.compareWallets(next), p.compareRest(next, e))
+}
+
+// compareRest compares what a total has left unpaid on the charge of the event e.
+func (p *product) compareRest(s *model.State, e model.Event) error {
+	if e.Kind.Opens() {
+		e.Charge = len(s.Charges) - 1
+	}
+	if e.Charge < 0 || e.Charge >= len(s.Charges) || !s.Charges[e.Charge].HasTotal {
+		return nil
+	}
+
+	res, err := p.Reservation(p.t.Context(), p.charges[e.Charge])
+	if err != nil {
+		return err
+	}
+	if got, want := int(res.Attempt(1).Owed()), s.Charges[e.Charge].Rest; got != want {
+		return fmt.Errorf("charge %d has %d unpaid, want %d", e.Charge, got, want)
+	}
+	return nil
 }
 
 // holdings is what a customer sees of a wallet.
@@ -119,7 +138,9 @@ func (p *product) compareJournal(s *model.State) error {
 
 // compareTokens compares the tokens and costs of each model in the totals of both wallets.
 func (p *product) compareTokens(s *model.State) error {
-	statesUsage := func(c model.Charge) bool { return c.Usage != model.Usage{} || c.Unbilled != model.Usage{} }
+	statesUsage := func(c model.Charge) bool {
+		return c.HasTotal || c.Usage != model.Usage{} || c.Unbilled != model.Usage{}
+	}
 	if !slices.ContainsFunc(s.Charges, statesUsage) {
 		return nil
 	}

@@ -29,6 +29,8 @@ type biller struct {
 	// price is what the delivered work must cost, or 0. It is final once it is billed.
 	price  int64
 	billed bool
+	// recorded is set once the hold has expired with a price, and has billed what fits of it.
+	recorded bool
 	// today is the cost of the other work since the day began, and others counts that work.
 	today  int64
 	others int
@@ -61,7 +63,7 @@ func setUpLimits(policy ledger.Policy) func(*table) biller {
 
 func (k *biller) settle(x *table, price int64) {
 	code := x.send(ledger.Command{Op: ledger.OpSettle, Key: heldWork, ID: fmt.Sprint("at ", price), Amount: price})
-	if !k.billed {
+	if !k.billed && !k.recorded {
 		k.price, k.billed = price, code == ""
 	}
 }
@@ -88,6 +90,9 @@ func (k *biller) charge(x *table, amount int64) {
 }
 
 func (k *biller) passDay(x *table) {
+	_, held := x.spent(heldWork)
+	k.recorded = k.recorded || held > 0 && k.price > 0
+
 	x.Clock.Advance(day + time.Minute)
 	x.send(ledger.Command{Op: ledger.OpExpire, Key: heldWork})
 	k.today = 0
@@ -103,13 +108,16 @@ func checkBilling(x *table, k biller) error {
 	if err != nil {
 		return err
 	}
-	hasCase := slices.ContainsFunc(open, func(c casefile.Case) bool { return c.Kind == casefile.UnpaidWork && c.Amount == k.price })
-
 	cost, held := x.spent(heldWork)
+	hasCase := slices.ContainsFunc(open, func(c casefile.Case) bool { return c.Kind == casefile.UnpaidWork && c.Amount == k.price-cost })
+
 	switch {
 	case k.billed && (cost != k.price || len(open) > 0):
 		return fmt.Errorf("work at a price of %d costs %d, with the cases %+v", k.price, cost, open)
-	case !k.billed && cost != 0:
+	case k.recorded && cost == k.price && len(open) == 0:
+	case k.recorded && cost < estimate:
+		return fmt.Errorf("an expired hold has billed only %d of %d", cost, k.price)
+	case !k.billed && !k.recorded && cost != 0:
 		return fmt.Errorf("work costs %d, although no call for that was accepted", cost)
 	case !k.billed && k.price > 0 && held == 0 && !hasCase:
 		return fmt.Errorf("work at a price of %d is neither billed nor held, and has the cases %+v", k.price, open)

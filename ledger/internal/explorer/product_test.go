@@ -127,9 +127,9 @@ func (p *product) send(s *model.State, e model.Event) error {
 	switch e.Kind {
 	case model.PassDay:
 		return p.passDay(s)
-	case model.Spend, model.Deliver, model.Hold, model.Pay, model.Reserve:
+	case model.Spend, model.Deliver, model.TotalUnheld, model.Hold, model.Pay, model.Reserve:
 		return p.open(len(s.Charges), e)
-	case model.Settle, model.Release, model.Expire, model.Fail, model.Reclaim, model.Refund, model.Undo:
+	case model.Settle, model.Total, model.Release, model.Expire, model.Fail, model.Reclaim, model.Refund, model.Undo:
 		return p.do(p.onCharge(&s.Charges[e.Charge], e))
 	default:
 		return p.do(p.onWallet(s, e))
@@ -148,6 +148,9 @@ func (p *product) open(index int, e model.Event) error {
 	case model.Spend, model.Deliver:
 		c.Op, c.Key.Benefit, c.TTL = ledger.OpCharge, ledger.ChargeBenefit, 0
 		c.Delivered, c.Usage = e.Kind == model.Deliver, usageOf(e)
+	case model.TotalUnheld:
+		c.Op, c.Key.Benefit, c.TTL = ledger.OpSettle, ledger.ChargeBenefit, 0
+		c.Stage, c.Usage = stages[e.Stage], usageOf(e)
 	case model.Hold:
 		c.Op, c.Key.Benefit = ledger.OpHold, ledger.ChargeBenefit
 	default:
@@ -174,8 +177,10 @@ func usageOf(e model.Event) *ledger.ModelUsage {
 var (
 	chargeOps = map[model.Kind]ledger.Op{
 		model.Settle: ledger.OpSettle, model.Release: ledger.OpRelease, model.Expire: ledger.OpExpire,
-		model.Fail: ledger.OpRefund, model.Reclaim: ledger.OpReclaimCharge, model.Refund: ledger.OpRefund,
+		model.Fail: ledger.OpRefund, model.Reclaim: ledger.OpReclaimCharge, model.Refund: ledger.OpRefund, model.Total: ledger.OpSettle,
 	}
+	stages = map[model.Stage]ledger.Stage{model.Running: ledger.StageRunning, model.Ended: ledger.StageEnded, model.Final: ledger.StageFinal}
+
 	orderOps = map[model.Kind]ledger.Op{
 		model.Settle: ledger.OpCommit, model.Release: ledger.OpRelease, model.Expire: ledger.OpExpire,
 		model.Reclaim: ledger.OpReclaim, model.Refund: ledger.OpReverse, model.Undo: ledger.OpReinstate,
@@ -190,7 +195,7 @@ func (p *product) onCharge(charge *model.Charge, e model.Event) ledger.Command {
 
 	switch {
 	case c.Op == ledger.OpSettle:
-		c.Usage = usageOf(e)
+		c.Stage, c.Usage = stages[e.Stage], usageOf(e)
 	case e.Kind == model.Refund:
 		c.ID = fmt.Sprint("r", charge.Refunds+1)
 	case e.Kind == model.Undo:

@@ -83,11 +83,11 @@ func eachSavedWalk(t *testing.T, prefix string, run func(*walk, *savedWalk)) {
 
 func (s *savedWalk) resume(t *testing.T, path string) *walk {
 	state := model.New(s.Policies[0], s.Policies[1])
-	state.WithoutGrace, state.ShortensCards = true, true
+	state.WithoutGrace, state.ShortensCards, state.WithoutTotals = true, true, true
 	for _, e := range s.Before {
 		state, _ = state.Apply(e)
 	}
-	state.WithoutGrace, state.ShortensCards = false, false
+	state.WithoutGrace, state.ShortensCards, state.WithoutTotals = false, false, false
 
 	st := storetest.LoadSaved(t, storetest.ReadSaved(t, path))
 	p := &product{Store: st, t: t, usesBoth: s.UsesBoth, keys: s.Keys, charges: slices.Clone(s.Charges)}

@@ -31,6 +31,10 @@ func using(e model.Event, name string, tokens int) model.Event {
 	return e
 }
 
+func total(stage model.Stage, amount int) model.Event {
+	return model.Event{Kind: model.Total, Stage: stage, Amount: amount}
+}
+
 func inSecond(e model.Event) model.Event {
 	e.Wallet = 1
 	return e
@@ -87,6 +91,14 @@ var (
 		using(charge1, "small", 100), using(settle1, "small", 1000), using(event(model.Settle, 4), "large", 10_000),
 	}
 
+	// totalling holds the totals of a charge, at each stage.
+	totalling = events{
+		using(total(model.Running, 1), "small", 1), total(model.Running, 3),
+		total(model.Ended, 0), using(total(model.Ended, 1), "small", 10), using(total(model.Ended, 4), "large", 100),
+		total(model.Final, 0), using(total(model.Final, 2), "small", 1000), using(total(model.Final, 5), "large", 10_000),
+	}
+	unheld = using(model.Event{Kind: model.TotalUnheld, Stage: model.Ended, Amount: 3}, "large", 100_000)
+
 	lenient = model.Policy{Overdraft: 3, DebtCap: 4}
 	strict  = model.Policy{DebtCap: 1, SettleIntoDebt: true}
 	graced  = model.Policy{Overdraft: 1, DebtCap: 2, Grace: 1}
@@ -115,6 +127,8 @@ var scenarios = []scenario{
 	{"transfers", graced, events{trial, plain, transfer}, events{transfer, inSecond(transfer), inSecond(charge2), fail, void, merge, nextDay}, 4},
 	{"cards", strict, events{trial}, events{plain, pay2, refund1, undo, extend, extendCard, voidPart, defund, nextDay}, 5},
 	{"metering", strict, events{pack, hold1}, append(events{trial, release, fail, reclaim, refund1, nextDay}, metering...), 4},
+	{"totals", strict, events{trial, plain, hold2}, append(events{pack, release, expire, reclaim, refund1, nextDay}, totalling...), 4},
+	{"totals without a hold", graced, events{trial, unheld}, append(events{pack, reclaim, refund1, void, nextDay}, totalling[3:]...), 3},
 	{"renewals", graced, events{trial, hold1}, events{renew, renewForGood, charge2, release, fail, void, voidPart, extend, nextDay}, 4},
 	{"refunds", lenient, events{trial, charge2}, events{plain, forgive, forgiveTotal, voidTotal, undoVoid, undoPart, fail, reclaim}, 4},
 	{"overage", lenient, events{charge2}, events{overage, hold1, release, fail, reclaim, void, forgive, pack}, 4},

@@ -53,7 +53,10 @@ func commandLine(c ledger.Command) line {
 	}
 
 	l := chargeLine(c).flag("wallet", c.Budget.Key).flag("amount", c.Amount).flag("ttl", c.TTL).flag("refund", c.ID)
-	l = l.flag("delivered", c.Delivered)
+	l = l.flag("delivered", c.Delivered).flag("stage", strings.ToLower(c.Stage.String()))
+	if c.Stage != 0 && c.Amount == 0 {
+		l = l.flag("amount", "0")
+	}
 	if u := c.Usage; u != nil {
 		l = l.flag("model", u.Model).flag("input-tokens", u.Input).flag("cost-micros", u.CostMicros)
 	}

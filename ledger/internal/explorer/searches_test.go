@@ -62,6 +62,14 @@ func TestWalksWithMetering(t *testing.T) {
 	})
 }
 
+func TestWalksWithTotals(t *testing.T) {
+	t.Parallel()
+	eachWalk(t, walkPolicies, func(w *walk) {
+		w.compare(walkEvents, slices.Concat(everything, metering, totalling, events{hold1, hold2, unheld}))
+		w.check(w.compareReports(w.state))
+	})
+}
+
 func TestWalksWithBilling(t *testing.T) {
 	t.Parallel()
 	eachWalk(t, walkPolicies, func(w *walk) {

@@ -32,6 +32,13 @@ func (w *randomTeam) command() ledger.Command {
 		request := ledger.Attribute{Name: "request", Value: fmt.Sprint("request-", w.calls)}
 		c.Attributes = append(c.Attributes[:anyOf(w, 0, 2, 3, 3, 3)], request)
 		return c
+	case n < 12: // a total may lower the tokens, change the model, cancel its charge or revive it
+		c := onCall(ledger.OpSettle, anyOf(w, recent, recent, old), anyOf(w, 0, 5+w.Int64N(15)))
+		c.Stage = anyOf(w, ledger.StageEnded, ledger.StageFinal)
+		if c.Amount > 0 {
+			c.Usage = &ledger.ModelUsage{Model: anyOf(w, "", "small", "large"), Tokens: ledger.Tokens{Input: w.Int64N(100)}}
+		}
+		return c
 	case n < 15:
 		return onCall(ledger.OpSettle, recent, w.Int64N(20))
 	case n < 17:

@@ -104,7 +104,7 @@ func holdForWork(s *solo) {
 		return j
 	}
 	stopped := hold("stopped", 400)
-	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: stopped.id, AmountMinor: new(int64(120)), Partial: true})
+	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: stopped.id, AmountMinor: new(int64(120)), Partial: true, OperationId: "part"})
 	must(s.agent, (*api).ReleaseHold, &cofferv1.ReleaseHoldRequest{JobId: stopped.id})
 	stopped.received[wallet] = 120
 	expectSpent(120)

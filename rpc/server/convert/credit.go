@@ -51,9 +51,7 @@ func SettleOf(tenant string, m *cofferv1.SettleRequest) ledger.Command {
 	c := ChargeCommand(ledger.OpSettle, tenant, m)
 	c.ID, c.Amount, c.Partial = m.GetOperationId(), m.GetAmountMinor(), m.GetPartial()
 	c.Usage, c.Stage = usageOf(m.GetUsage()), stages.From(m.GetStage())
-	if c.Stage != 0 {
-		c.Currency, c.Attributes = m.GetCurrency(), AttributesOf(m.GetAttributes())
-	}
+	c.Currency, c.Attributes = m.GetCurrency(), AttributesOf(m.GetAttributes())
 	return c
 }
 

@@ -103,6 +103,7 @@ func TestEnumTablesAreComplete(t *testing.T) {
 		}
 	}
 	check("kinds", cofferv1.BudgetKind(0).Descriptor(), len(kinds))
+	check("stages", cofferv1.ChargeStage(0).Descriptor(), len(stages))
 	check("roundings", cofferv1.Rounding(0).Descriptor(), len(roundings))
 	check("jobStates", cofferv1.JobState(0).Descriptor(), len(chargeStates)+1) // DELIVERED is not a domain state
 	for e := ledger.EntryType(1); e < 64; e++ {

@@ -26,11 +26,11 @@ var fieldsOf = map[string][]ledger.Op{
 	"Amount": {
 		ledger.OpReserve, ledger.OpCommit, ledger.OpReclaim, ledger.OpReverse, ledger.OpCharge, ledger.OpHold, ledger.OpSettle, ledger.OpRefund,
 	},
-	"Currency": {ledger.OpReserve, ledger.OpCharge, ledger.OpHold},
+	"Currency": {ledger.OpReserve, ledger.OpCharge, ledger.OpHold, ledger.OpSettle},
 	"TTL":      {ledger.OpReserve, ledger.OpExtend, ledger.OpHold},
 	"Partial":  {ledger.OpCommit, ledger.OpSettle},
 	// A charge's attributes also select the grants that may pay for it.
-	"Attributes": {ledger.OpReserve, ledger.OpCharge, ledger.OpHold},
+	"Attributes": {ledger.OpReserve, ledger.OpCharge, ledger.OpHold, ledger.OpSettle},
 	"Quote":      {ledger.OpReserve, ledger.OpCommit},
 	"Lines":      {ledger.OpReverse},
 	"UpTo":       {ledger.OpReserve},
@@ -39,6 +39,7 @@ var fieldsOf = map[string][]ledger.Op{
 	"Increase":   {ledger.OpCommit},
 	"Delivered":  {ledger.OpCharge},
 	"Usage":      {ledger.OpCharge, ledger.OpSettle},
+	"Stage":      {ledger.OpSettle},
 	"Target":     {ledger.OpResolve},
 	// Commands on budgets are not forwarded.
 	"Kind": nil, "Priority": nil, "Kinds": nil, "Buckets": nil, "Policy": nil, "Limits": nil, "Changes": nil, "Version": nil,
@@ -67,6 +68,7 @@ var domain = rapid.MakeConfig{
 		reflect.TypeFor[ledger.CodeType]():     rapid.SampledFrom([]ledger.CodeType{0, ledger.CodeTypeCoupon, ledger.CodeTypeGiftCard}).AsAny(),
 		reflect.TypeFor[ledger.Code]():         rapid.SampledFrom([]ledger.Code{ledger.InsufficientBudget, ledger.Overloaded, ledger.Internal}).AsAny(),
 		reflect.TypeFor[ledger.State]():        rapid.Uint8Range(0, uint8(ledger.StateVoid)).AsAny(),
+		reflect.TypeFor[ledger.Stage]():        rapid.Uint8Range(0, uint8(ledger.StageFinal)).AsAny(),
 		reflect.TypeFor[ledger.Rounding]():     rapid.Uint8Range(0, uint8(ledger.RoundUp)).AsAny(),
 		reflect.TypeFor[[]ledger.QuoteLine]():  some[ledger.QuoteLine](),
 		reflect.TypeFor[[]ledger.Funder]():     some[ledger.Funder](),

@@ -330,8 +330,9 @@ func TestSeveralWithoutIDs(t *testing.T) {
 	s.cli(t, "wallet", "grant", "w", "--amount", "10")
 	s.cli(t, "charge", "hold", "j", "--wallet", "w", "--amount", "10")
 	settle := []string{"charge", "settle", "j", "--amount", "3", "--partial"}
-	s.cli(t, settle...)
-	contains(t, s.cli(t, settle...), "a duplicate settlement", "--operation")
+	fails(t, exitFailed, "name each part", append(settle, "--server", s.url)...)
+	s.cli(t, append(settle, "--operation", "s1")...)
+	contains(t, s.cli(t, append(settle, "--operation", "s1")...), "already done")
 	contains(t, s.cli(t, append(settle, "--operation", "s2")...), "4", "6") // held, charged
 	checkAudit(t, s.cli(t, "audit"))
 }

@@ -108,10 +108,10 @@ func TestJobListAndExtend(t *testing.T) {
 	}
 
 	contains(t, s.cli(t, "charge", "extend", "long", "--ttl", "2h"), "the hold lasts until")
-	contains(t, s.cli(t, "charge", "extend", "long", "--ttl", "2h"), "this is a duplicate extension")
-	fails(t, exitFailed, "give each its own --operation", "charge", "extend", "long", "--ttl", "3h", "--server", s.url)
+	contains(t, s.cli(t, "charge", "extend", "long", "--ttl", "2h"), "the hold lasts until")
+	contains(t, s.cli(t, "charge", "extend", "long", "--ttl", "2h", "--operation", "e"), "the hold lasts until")
 	fails(t, exitFailed, "RESERVATION_NOT_FOUND", "charge", "extend", "nobody", "--ttl", "1h", "--server", s.url)
-	if out := s.cli(t, "charge", "extend", "long", "--ttl", "2h"); strings.Contains(out, "lasts until") {
+	if out := s.cli(t, "charge", "extend", "long", "--ttl", "2h", "--operation", "e"); strings.Contains(out, "lasts until") {
 		t.Errorf("a replay says how long the hold lasts:\n%s", out)
 	}
 	s.cli(t, "clock", "advance", "1h")

@@ -74,9 +74,6 @@ func (j *chargeSettle) Run(c *cli.Context) error {
 		}
 
 		op := repeatableOp{"settlement", "operation", j.Operation}
-		if j.Partial {
-			op.warnIfReplayed(c, o)
-		}
 		return op.explainConflict(display.ChargeOutcome(ctx, c, s, o, err))
 	})
 }

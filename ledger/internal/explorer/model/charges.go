@@ -22,7 +22,10 @@ func (s *State) open(e Event) bool {
 		c.Phase, c.Day, c.Estimate = Held, s.Today, e.Amount
 	}
 
-	c.bill(e.Usage)
+	if c.Phase == Charged {
+		c.bill(e.Amount, e.Usage)
+	}
+
 	ok := s.spendWithin(&c, e.Amount, s.policyOf(&c).Overdraft)
 	s.Charges = append(s.Charges, c)
 	return ok
@@ -31,7 +34,8 @@ func (s *State) open(e Event) bool {
 // deliver bills finished work in full or not at all. Like a late settlement, it may go down to the debt cap, and a failure
 // does not refund it.
 func (s *State) deliver(e Event) bool {
-	c := Charge{Wallet: e.Wallet, Phase: Delivered, Special: e.Restricted, Usage: e.Usage}
+	c := Charge{Wallet: e.Wallet, Phase: Delivered, Special: e.Restricted}
+	c.bill(e.Amount, e.Usage)
 
 	ok := s.spendWithin(&c, e.Amount, s.debtLimit(&c))
 	s.Charges = append(s.Charges, c)
@@ -43,7 +47,7 @@ func (s *State) settle(e Event) bool {
 	late, excess := c.Phase == Released, e.Amount-c.Estimate
 	intoDebt := s.policyOf(c).SettleIntoDebt && !c.Order
 	c.Phase = Delivered
-	c.bill(e.Usage)
+	c.bill(e.Amount, e.Usage)
 
 	switch {
 	case late:
@@ -60,10 +64,16 @@ func (s *State) settle(e Event) bool {
 
 // returnAll ends a hold, or refunds work that has failed.
 func (s *State) returnAll(e Event) bool {
+	if e.Kind == Expire && !s.WithoutTotals && s.billsOnExpiry(e.Charge) {
+		return true
+	}
+
 	c := &s.Charges[e.Charge]
 	c.Phase, c.Lapsed = Released, e.Kind == Expire
 	if e.Kind == Fail {
 		c.Phase = Failed
+	} else {
+		c.Heard = nil // the running totals
 	}
 
 	c.Returns = []Return{s.giveBack(c, len(c.Units), false)}
@@ -72,9 +82,15 @@ func (s *State) returnAll(e Event) bool {
 
 func (s *State) reclaim(e Event) bool {
 	c := &s.Charges[e.Charge]
+	if c.HasTotal {
+		return s.reclaimRest(e.Charge)
+	}
+
 	wasUnpaid := c.Phase == Unpaid
 	c.Phase = Delivered
-	c.bill(c.Unbilled)
+	if wasUnpaid || c.Price > 0 {
+		c.bill(c.Price, c.Unbilled)
+	}
 
 	if wasUnpaid {
 		return s.spendWithin(c, c.Price, s.debtLimit(c))
@@ -104,6 +120,7 @@ func (s *State) refund(e Event) bool {
 	c := &s.Charges[e.Charge]
 	r := s.giveBack(c, e.Amount, c.Order && !s.WithoutGrace && !s.policyOf(c).InCredits)
 	c.Refunds++
+	c.Goodwill += e.Amount
 	r.Refund = c.Refunds
 
 	if c.Order { // the partial refund of a charge is final
@@ -117,9 +134,12 @@ func (s *State) undoRefund(e Event) bool {
 	return s.undo(c, e.Return, len(c.Returns[e.Return].Parts))
 }
 
-// undo takes back an amount of the charge's return i, and forgets that return.
+// undo takes back an amount of the charge's return i, and forgets that return. A later total may take the rest.
 func (s *State) undo(c *Charge, i, amount int) bool {
 	r := c.Returns[i]
 	c.Returns = removed(c.Returns, i)
+	if !c.Order {
+		c.Returns = restOf(r, amount)
+	}
 	return s.takeBack(c, r, amount, s.debtLimit(c))
 }

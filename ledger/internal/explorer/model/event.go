@@ -23,9 +23,11 @@ const (
 	Spend      Kind = "charge"
 	// Deliver charges for work that is done.
 	Deliver Kind = "charge delivered"
-	Hold    Kind = "hold"
-	Pay     Kind = "pay order"
-	Reserve Kind = "hold order"
+	// TotalUnheld is a total that opens its charge.
+	TotalUnheld Kind = "total without a hold"
+	Hold        Kind = "hold"
+	Pay         Kind = "pay order"
+	Reserve     Kind = "hold order"
 )
 
 // Events on a lot.
@@ -45,6 +47,7 @@ const (
 // Events on a charge.
 const (
 	Settle  Kind = "settle"
+	Total   Kind = "total"
 	Release Kind = "release"
 	Expire  Kind = "expire"
 	Fail    Kind = "fail"
@@ -58,7 +61,7 @@ const PassDay Kind = "next day"
 
 // Opens reports whether the event starts a charge.
 func (k Kind) Opens() bool {
-	return k == Spend || k == Deliver || k == Hold || k == Pay || k == Reserve
+	return k == Spend || k == Deliver || k == TotalUnheld || k == Hold || k == Pay || k == Reserve
 }
 
 // Event is a command, or the passing of time.
@@ -74,6 +77,8 @@ type Event struct {
 	Price int
 	// Usage is what a charge or a settlement states.
 	Usage Usage
+	// Stage is that of a total.
+	Stage Stage
 	// A running plan can change at once, with a slightly later anchor, and in another time zone.
 	Immediate, Late, Abroad bool
 	// Terms are those of a grant, a plan or an extension. Restricted also marks a charge that such credits may pay for.
@@ -91,6 +96,7 @@ var rules = map[Kind]func(*State, Event) bool{
 	Spend: (*State).open, Hold: (*State).open, Pay: (*State).open, Reserve: (*State).open, Deliver: (*State).deliver,
 	Release: (*State).returnAll, Expire: (*State).returnAll, Fail: (*State).returnAll,
 	Settle: (*State).settle, Reclaim: (*State).reclaim, Refund: (*State).refund, Undo: (*State).undoRefund,
+	Total: (*State).total, TotalUnheld: (*State).totalUnheld,
 }
 
 // Apply returns the state after one of the events that Targets returns, and whether the event is accepted. It does not
@@ -121,7 +127,7 @@ func (s *State) Targets(e Event) (events []Event) {
 		for e.Lot = 1; e.Lot <= len(s.Lots); e.Lot++ {
 			add(s.lot(e.Lot).Parent == 0 && !s.lot(e.Lot).Pardon && s.concerns(e))
 		}
-	case Settle, Release, Expire, Fail, Reclaim, Refund:
+	case Settle, Total, Release, Expire, Fail, Reclaim, Refund:
 		for e.Charge = range s.Charges {
 			add(s.takes(&s.Charges[e.Charge], e))
 		}
@@ -168,6 +174,9 @@ func (s *State) takes(c *Charge, e Event) bool {
 	switch e.Kind {
 	case Settle:
 		return c.Phase == Held || c.Phase == Released
+	case Total:
+		wouldExtend := e.Stage == Running && c.Phase == Held && c.Day < s.Today // the model's holds end with their day
+		return !c.Order && c.Phase != Failed && c.Phase != Unpaid && !wouldExtend
 	case Release:
 		return c.Phase == Held
 	case Expire:
@@ -175,7 +184,7 @@ func (s *State) takes(c *Charge, e Event) bool {
 	case Fail:
 		return c.Phase == Charged && !c.Order && len(c.Units) > 0
 	case Reclaim:
-		return c.Phase == Released || c.Phase == Failed || c.Phase == Unpaid
+		return c.Phase == Released || c.Phase == Failed || c.Phase == Unpaid || c.Rest > 0
 	default:
 		return c.Phase != Held && len(c.Units) >= e.Amount
 	}

@@ -25,6 +25,8 @@ type State struct {
 	SoldAhead int
 	// WithoutGrace is set while the events of a saved store are replayed, for which the refund of an order was like any other.
 	WithoutGrace bool
+	// WithoutTotals is the rule of saved histories, in which a hold that expired billed nothing.
+	WithoutTotals bool
 	// ShortensCards is the rule of saved histories, in which an extension shortened a card if all its lots lasted longer.
 	ShortensCards bool
 
@@ -149,6 +151,13 @@ type Charge struct {
 	Unbilled Usage
 	// Usage is that of the command that has billed the charge.
 	Usage Usage
+	// Heard lists the distinct totals so far, in their order of arrival. A plain settlement or charge is a final one.
+	Heard []Count
+	// HasTotal is set once a total with a stage has been billed. Rest is the part that has not fitted.
+	HasTotal bool
+	Rest     int
+	// Goodwill is the sum of the partial refunds.
+	Goodwill int
 	// Taken counts the units that the charge has ever taken.
 	Taken int
 	// Lapsed is set if the hold has expired.

@@ -8,10 +8,10 @@ type Usage struct {
 	Tokens, Cost int
 }
 
-// bill records the usage of a charge's cost. An order has none.
-func (c *Charge) bill(u Usage) {
-	if !c.Order && u != (Usage{}) {
-		c.Usage = u
+// bill records the cost and the usage of a plain charge or settlement. An order has neither.
+func (c *Charge) bill(amount int, u Usage) {
+	if !c.Order {
+		c.Usage, c.Heard = u, []Count{{Final, amount, u}}
 	}
 }
 
