@@ -145,7 +145,7 @@ func followsTotals(c *Command, a *Attempt, receipt *Receipt) bool {
 // decideOnTotals decides such a command. Its attempt may be nil.
 func decideOnTotals(v *View, c *Command, a *Attempt) Decision {
 	switch neverOpened := a == nil || a.State == StateNone || a.State == StateVoid; {
-	case neverOpened && c.mayOpen() && c.Stage == StageRunning:
+	case (neverOpened || a.neverHeld()) && c.mayOpen() && c.Stage == StageRunning:
 		return Decision{Result: Result{Key: c.Key, Attempt: c.Attempt, Budget: c.Budget, Outcome: Outcome{At: v.Now}, Replayed: true}}
 	case neverOpened:
 		return reject(attemptMissing(v.Row.Key, c.Attempt))
@@ -162,14 +162,7 @@ func decideOnTotals(v *View, c *Command, a *Attempt) Decision {
 	case c.Stage == 0:
 		return settleAfterTotal(v, c, a)
 	}
-
-	// A first total that cannot be billed at all, as from a revoked gift card, gets the case of a rejected settlement.
-	d := settleTotal(v, c, a)
-	isFirstBill := c.Stage != StageRunning && len(a.totals()) == 0
-	if d.Rejection != nil && isFirstBill && (d.Rejection.Code == CodeRefused || d.Rejection.Code == AttemptHoldsMoney) {
-		return recordUnpaid(v, c, a, d)
-	}
-	return d
+	return settleTotal(v, c, a)
 }
 
 func resultOf(c *Command, o Outcome, replayed bool) Result {

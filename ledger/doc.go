@@ -58,8 +58,12 @@
 //   - A charge or a hold may overdraw the wallet by up to Policy.Overdraft. Delivered work (Settle, Reclaim) may exceed its
 //     hold, and overdraw the wallet by up to its debt cap, so that its cost shows as debt instead of going unpaid. By
 //     default, a wallet in a custom unit has no cap; see [Budget.CapsDebt].
-//   - Limits stop new work, so a settlement passes them. Whatever rejects a settlement, its price is recorded, and a case
-//     opens once the hold has ended. A Reclaim then charges that price, not the hold.
+//   - Limits stop new work, so a settlement passes them. Whatever rejects a settlement, its price is recorded. An expiry
+//     bills what fits of that price. A case opens for what is unpaid once the hold has ended, and a Reclaim then charges
+//     that, not the hold.
+//   - A Settle with a [Stage] states the charge's total, and may be repeated and reordered. A running total is only recorded,
+//     until the hold expires. Any other total bills or refunds the difference, as far as the wallet allows, and needs no
+//     hold. The scripts totals*.txt of package lots have the examples.
 //   - A Charge with Delivered is like a late settlement without a hold. Beyond the cap, its retry or a Reclaim bills it.
 //   - A Charge or Settle may state its [ModelUsage], which never stops a bill.
 //   - A wallet has one bucket and no reversal sink. A refund to a closed wallet stays there and can be defunded.

@@ -22,7 +22,10 @@ func recordRunning(v *View, c *Command, a *Attempt, t ChargeTotal) Decision {
 		}
 	}
 
-	d := Decision{Result: resultOf(c, presentOutcome(v, a), !isHigher)}
+	// Work that makes no progress sends the same count again, which is no retry.
+	isOutdated := a.Running != nil && a.Running.exceeds(t)
+
+	d := Decision{Result: resultOf(c, presentOutcome(v, a), isOutdated)}
 	if isHigher {
 		d.Attempt = &next
 	}

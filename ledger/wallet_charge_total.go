@@ -38,7 +38,13 @@ func settleTotal(v *View, c *Command, a *Attempt) Decision {
 	case !t.replaces(a.totals()):
 		return repeatTotal(v, c, a, t)
 	}
-	return replaceTotal(v, c, a, t)
+
+	// A first total that cannot be billed at all, as from a revoked gift card, is recorded like a rejected settlement.
+	d := replaceTotal(v, c, a, t)
+	if len(a.totals()) == 0 && !a.Paid() {
+		return recordUnpaid(v, c, a, d)
+	}
+	return d
 }
 
 // replaceTotal bills or refunds the difference between what the attempt has paid and the total t, which now stands.

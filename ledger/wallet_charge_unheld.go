@@ -13,10 +13,6 @@ const UnknownAttribute = "unknown"
 // retargetTotal is [Reservation.Retarget] for a total. If its attempt was refused or cancelled, the total belongs to the next
 // attempt. If that does not exist either, the result is a Charge that keeps the stage.
 func (r *Reservation) retargetTotal(c *Command) *Command {
-	if !c.mayOpen() || r.Archive != 0 {
-		return c
-	}
-
 	target := *c
 	for r.Attempt(target.Attempt).neverHeld() && target.Attempt < MaxAttempts {
 		target.Attempt++
@@ -24,7 +20,11 @@ func (r *Reservation) retargetTotal(c *Command) *Command {
 
 	a := r.Attempt(target.Attempt)
 	isNew := a == nil || a.State == StateNone && a.receipt(OpSettle, "") == nil
-	if isNew && c.Stage != StageRunning {
+	switch {
+	case !isNew:
+	case !c.mayOpen() || c.Stage == StageRunning:
+		return c
+	default:
 		target.Op, target.Delivered = OpCharge, true
 	}
 	return &target

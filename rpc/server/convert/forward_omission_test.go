@@ -18,7 +18,8 @@ func TestOmissionsKeepTheirTexts(t *testing.T) {
 		"code_type":             {Kind: ledger.OmitsCodeType},
 		"lines[12].price_minor": {Kind: ledger.OmitsPriceOfLine, Item: 12},
 		"benefits[0].code_type": {Kind: ledger.OmitsCodeTypeOfBenefit},
-		"lines":                 {Kind: ledger.OmitsLines}, // which the last release refuses as unknown
+		"lines":                 {Kind: ledger.OmitsLines},       // which the last release refuses as unknown
+		"operation_id":          {Kind: ledger.OmitsOperationID}, // as above
 	}
 	if len(texts) != int(ledger.OmissionKinds) {
 		t.Errorf("%d of %d kinds have a text", len(texts), ledger.OmissionKinds)

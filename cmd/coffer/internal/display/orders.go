@@ -72,7 +72,7 @@ func showCharge(
 		}
 		printExpired(c, o, cur)
 		if unpaid := o.GetUnpaidMinor(); unpaid > 0 {
-			c.Printf("%s does not fit the wallet, and has a case; to collect it later, run: coffer charge reclaim %s\n\n", terminal.Money(unpaid, cur), o.GetOrderId())
+			c.Printf("%s does not fit the wallet, and has a case; repeat the total once the wallet has credits, or repair the case\n\n", terminal.Money(unpaid, cur))
 		}
 
 		t := c.Table([]string{"job", "attempt", "wallet", "moved", "held", "charged", "refunded", "currency", "entry"},
