@@ -294,9 +294,7 @@ func EncodeApproval(r *approval.Request) []byte {
 		e.namedCards(approvalCards, &cart.Refund.Cards)
 	}
 	e.proposedBilling(&r.Command)
-	e.mark(approvalMistake, cart != nil && cart.Refund != nil && cart.Refund.NeverReceived)
-	e.mark(approvalEntered, cart != nil && cart.Refund != nil && cart.Refund.Provisional)
-	e.tagged(approvalStage, r.Command.Stage != 0, func() { e.total(r.Command.Stage, r.Command.Amount, r.Command.Usage) })
+	e.proposedMarks(&r.Command)
 	return e
 }
 
@@ -372,11 +370,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 		d.namedCards(approvalCards, &cart.Refund.Cards)
 	}
 	d.proposedBilling(&r.Command)
-	if cart := r.Command.Order; cart != nil && cart.Refund != nil {
-		cart.Refund.NeverReceived = d.mark(approvalMistake)
-		cart.Refund.Provisional = d.mark(approvalEntered)
-	}
-	d.tagged(approvalStage, func() { r.Command.Stage, r.Command.Amount, r.Command.Usage = d.total() })
+	d.proposedMarks(&r.Command)
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)
 	}
