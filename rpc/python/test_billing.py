@@ -144,8 +144,8 @@ class Purchases(BillingCase):
 
     def use_up_packs(self, times: int) -> None:
         for _ in range(times):
-            self.billing.top_up(self.wallet)
             self.try_to_spend(TOP_UP)
+            self.billing.top_up(self.wallet)
 
     def test_top_ups_have_a_daily_ceiling(self) -> None:
         self.use_up_packs(12)
@@ -178,15 +178,16 @@ class Purchases(BillingCase):
             self.billing.top_up(self.wallet)
             self.assertEqual(len(self.provider.top_ups), purchases)
 
-    def test_no_top_up_follows_an_expiry(self) -> None:
+    def test_a_top_up_follows_an_expiry_once_the_customer_works_on(self) -> None:
         self.buy(300, MONTH)
         self.buy(30)
         self.coffer.operator.advance_clock(duration=2 * MONTH, idempotency_key=new_key())
         self.billing.top_up(self.wallet)
+        self.assertEqual(self.provider.top_ups, {})
 
         self.spend(1)
         self.billing.top_up(self.wallet)
-        self.assertEqual(self.provider.top_ups, {})
+        self.assertEqual(self.balance(), 29 + TOP_UP)
 
     def test_holds_buy_nothing(self) -> None:
         self.buy(100)
@@ -196,6 +197,7 @@ class Purchases(BillingCase):
 
     def test_pending_top_up_is_not_bought_again(self) -> None:
         self.provider.pays_at_once = False
+        self.try_to_spend(1)
         for _ in range(2):
             self.billing.top_up(self.wallet)
         (pending,) = self.provider.top_ups.values()
@@ -206,6 +208,7 @@ class Purchases(BillingCase):
         self.assertEqual(self.balance(), TOP_UP)
 
     def test_refunded_top_up_is_not_bought_again(self) -> None:
+        self.try_to_spend(1)
         self.billing.top_up(self.wallet)
         (top_up,) = self.provider.top_ups.values()
 
@@ -215,6 +218,7 @@ class Purchases(BillingCase):
         self.assertEqual(self.balance(), 0)
 
     def test_frozen_wallet_buys_nothing(self) -> None:
+        self.try_to_spend(1)
         self.coffer.budgets.freeze_budget(budget=self.wallet, idempotency_key=self.wallet)
         self.billing.top_up(self.wallet)
         self.assertEqual(self.provider.top_ups, {})
@@ -280,12 +284,8 @@ class Purchases(BillingCase):
                 billing.sync(pack)
                 self.assertEqual(self.balance(), 300)
 
-    def test_void_is_found_behind_a_page_of_other_rows(self) -> None:
+    def test_no_top_up_follows_a_void_by_hand(self) -> None:
         self.void_by_hand(self.buy(100))
-        self.coffer.credits.update_wallet(wallet=self.wallet, overdraft_minor=200, debt_cap_minor=200, idempotency_key=new_key())
-        for _ in range(101):
-            self.spend(1)
-
         self.billing.top_up(self.wallet)
         self.assertEqual(self.provider.top_ups, {})
 
@@ -328,6 +328,7 @@ class Purchases(BillingCase):
 
     def test_keys_are_short_whatever_the_ids(self) -> None:
         self.provider.id_prefix = "é" * 200
+        self.try_to_spend(1)
         for _ in range(3):
             self.billing.top_up(self.wallet)
             self.spend(TOP_UP)

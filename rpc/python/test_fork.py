@@ -236,7 +236,7 @@ import os, sys
 from unittest import mock
 from coffer import Meter
 
-meter = Meter(mock.Mock(), unit="CREDIT", journal=sys.argv[1])
+meter = Meter(mock.Mock(**{"credits.settle.side_effect": OSError}), unit="CREDIT", journal=sys.argv[1])
 if os.fork() == 0:
     if sys.argv[2] == "close":
         meter.close()
@@ -267,4 +267,4 @@ class MeterFork(unittest.TestCase):
                 subprocess.run([sys.executable, "-c", CRASH_AFTER_A_CHILD, path, ending], check=True, cwd=os.path.dirname(os.path.abspath(__file__)))
 
                 with contextlib.closing(FileJournal(path)) as journal:
-                    self.assertEqual(Meter(mock.Mock(), unit="CREDIT", journal=journal).unsettled(), {"c-1": 7})
+                    self.assertEqual(json.loads(journal.load()["c-1"])["cost"], 7)

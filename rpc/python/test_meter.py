@@ -1,6 +1,7 @@
 """Tests AsyncMeter against the development server at COFFER_TEST_SERVER. `go test ./cmd/coffer/internal/blackbox -run TestPythonMeter` starts one."""
 
 import asyncio
+import contextlib
 import logging
 import os
 import subprocess
@@ -9,11 +10,11 @@ import tempfile
 import time
 import unittest
 import uuid
-from typing import Any
+from typing import Any, Iterator
 from unittest import mock
 
 from coffer import AsyncClient, AsyncMeter, CofferError
-from coffer._calls import RETRY_SECONDS
+from coffer._retries import RETRY_SECONDS
 
 LOG = logging.getLogger("coffer.meter")
 SERVER = os.environ.get("COFFER_TEST_SERVER")
@@ -37,13 +38,18 @@ asyncio.run(main(*sys.argv[1:]))
 def kill(meter: Any) -> None:
     """Ends a meter as the death of its process would, without a last flush."""
     meter._closed = True
+    for request in meter._sending.values():
+        request.cancel()
     if meter._file:
         meter._file.close()
 
 
-def later(seconds: float) -> Any:
+@contextlib.contextmanager
+def later(seconds: float) -> Iterator[None]:
     """Moves the clock of all meters ahead."""
-    return mock.patch("coffer._calls.time", monotonic=lambda: time.monotonic() + seconds)
+    clock = mock.Mock(monotonic=lambda: time.monotonic() + seconds)
+    with mock.patch("coffer._calls.time", clock), mock.patch("coffer._retries.time", clock), mock.patch("coffer._totals.time", clock):
+        yield
 
 
 @unittest.skipUnless(SERVER, "COFFER_TEST_SERVER is not set")
@@ -55,6 +61,10 @@ class MeterCase(unittest.IsolatedAsyncioTestCase):
 
     async def asyncSetUp(self):
         asyncio.get_running_loop().set_debug(False)
+        self.no_timer = mock.patch.object(AsyncMeter, "_wake")  # the tests call _tick instead
+        self.no_timer.start()
+        self.addCleanup(self.no_timer.stop)
+
         self.tenant = f"t-{uuid.uuid4().hex[:16]}"
         self.coffer = self.connect("operator")
 
@@ -90,7 +100,6 @@ class MeterCase(unittest.IsolatedAsyncioTestCase):
         """Runs a call, tries to settle it, and returns its charge's ID."""
         async with self.meter.charge(self.wallet, at_most) as charge:
             self.meter.add(charge, cost)
-        await self.meter.flush()
         return charge
 
     async def require_approvals(self) -> None:
@@ -119,8 +128,7 @@ class MeterCase(unittest.IsolatedAsyncioTestCase):
         return mock.patch.object(self.coffer.credits, method, patched)
 
     async def assert_spent(self, amount):
-        with later(2 * RETRY_SECONDS):
-            await self.meter.flush()
+        await self.meter.flush()
 
         wallet = (await self.coffer.credits.get_wallet(wallet=self.wallet))["wallet"]
         self.assertEqual(wallet["spent_minor"], amount)
@@ -138,11 +146,10 @@ class Metering(MeterCase):
                 await self.meter.flush()
             self.assertEqual(release_hold.call_count, releases)
 
-    async def test_a_throttled_charge_is_billed_later(self) -> None:
+    async def test_a_throttled_bill_is_sent_later(self) -> None:
         charge = await self.use(30)
-        self.meter.set_final_cost(charge, 45)
-
-        with mock.patch.object(self.coffer.credits, "charge", side_effect=CofferError(OVERLOADED, 0, False)), self.assertLogs("coffer.meter"):
+        with mock.patch.object(self.coffer.credits, "settle", side_effect=CofferError(OVERLOADED, 0, False)), self.assertLogs("coffer.meter"):
+            self.meter.set_final_cost(charge, 45)
             await self.meter.flush()
         self.assertEqual(self.meter.unsettled(), {charge: 45})
 
@@ -215,20 +222,18 @@ class Metering(MeterCase):
         await self.coffer.credits.reclaim(job_id=charge)
         await self.assert_spent(spent)
 
-    async def test_a_late_success_beyond_the_debt_cap_is_left_to_its_case(self) -> None:
+    async def test_a_late_success_beyond_the_debt_cap_leaves_the_rest_to_its_case(self) -> None:
         late = await self.use(0)
         await self.use(100, at_most=100)
 
         self.meter.set_final_cost(late, 30)
-        with self.assertLogs("coffer.meter"):
-            await self.meter.flush()
-        await self.assert_case_collects(late, 30, spent=130)
+        await self.assert_spent(120)
+        await self.assert_case_collects(late, 10, spent=130)
 
-    async def test_a_cost_beyond_the_debt_cap_is_left_to_its_case(self) -> None:
-        with self.assertLogs("coffer.meter"):
-            charge = await self.use(130, at_most=100)
-        await self.wait("1h")
-        await self.assert_case_collects(charge, 130, spent=130)
+    async def test_a_cost_beyond_the_debt_cap_leaves_the_rest_to_its_case(self) -> None:
+        charge = await self.use(130, at_most=100)
+        await self.assert_spent(120)
+        await self.assert_case_collects(charge, 10, spent=130)
 
     async def test_a_wallet_without_a_policy_pays_any_cost(self) -> None:
         self.wallet += "-plain"
@@ -244,18 +249,17 @@ class Metering(MeterCase):
         await self.use(15, at_most=10)
         await self.assert_spent(15)
 
-    async def test_a_cost_beyond_over_commit_is_retried_less_and_less_often(self) -> None:
-        await self.coffer.credits.update_wallet(wallet=self.wallet, idempotency_key="strict", over_commit={"percent": 100})
-        with self.assertLogs("coffer.meter") as logs:
-            charge = await self.use(30, at_most=10)
-            for retries in range(1, 9):
+    async def test_a_rejected_cost_is_retried_less_and_less_often(self) -> None:
+        rejection = CofferError({"code": "permission_denied", "reason": "PERMISSION_DENIED"}, 1, False)
+        with mock.patch.object(self.coffer.credits, "settle", side_effect=rejection) as settle, self.assertLogs("coffer.meter"):
+            charge = await self.use(30)
+            for retries in range(1, 21):
                 with later(retries * RETRY_SECONDS * 1.1):
-                    await self.meter.flush()
-        self.assertEqual(len(logs.output), 4)
+                    await self.meter._tick()
+        self.assertEqual(settle.call_count, 10)
 
         self.restart()
         self.assertEqual(self.meter.unsettled(), {charge: 30})
-        await self.coffer.credits.update_wallet(wallet=self.wallet, idempotency_key="lenient", over_commit={"percent": 100, "amount_minor": 20})
         await self.assert_spent(30)
 
     async def test_a_call_takes_two_requests(self) -> None:
@@ -266,16 +270,13 @@ class Metering(MeterCase):
             await self.meter.flush()
         self.assertEqual([call.args[0] for call in unary.call_args_list], ["CreditService/Hold", "CreditService/Settle"] * 2)
 
-    async def test_a_block_settles_in_the_background_and_at_its_end(self) -> None:
-        settled = asyncio.Event()
-        with self.after("settle", lambda _: settled.set()):
-            async with self.meter:
-                async with self.meter.charge(self.wallet, 50) as charge:
-                    self.meter.add(charge, 3)
-                await settled.wait()
-
-                async with self.meter.charge(self.wallet, 50) as charge:
-                    self.meter.add(charge, 4)
+    async def test_a_block_closes_the_meter_and_ends_run(self) -> None:
+        async with self.meter:
+            running = asyncio.ensure_future(self.meter.run())
+            await self.use(3)
+            with mock.patch.object(self.coffer.credits, "settle", side_effect=NO_RESPONSE), self.assertLogs("coffer.meter"):
+                await self.use(4)
+        await running
 
         with self.assertRaisesRegex(RuntimeError, "closed"):
             await self.use(1)
@@ -284,8 +285,6 @@ class Metering(MeterCase):
         await self.assert_spent(7)
 
     async def test_mistakes_are_reported(self):
-        with self.assertRaisesRegex(RuntimeError, "give each process its own journal"):
-            self.new_meter(self.path)
         with self.assertRaisesRegex(ValueError, "cost is 0.5"):
             await self.use(0.5)
         with self.assertRaisesRegex(ValueError, "is not running"):
@@ -339,20 +338,15 @@ class FinalCosts(MeterCase):
             await self.assert_spent(spent)
             self.assertEqual(self.other.unsettled(), {})
 
-    async def test_a_second_correction_is_only_logged(self) -> None:
-        for first, spent in (30, 30), (5, 35):
-            charge = await self.use(10)
-            await self.state(charge, 10)
-            await self.state(charge, first)
-
-            for second in 2, 10, 40:
-                with self.assertLogs("coffer.meter") as logs:
-                    await self.state(charge, second)
-                self.assertIn(f"is corrected to {first}, and is not corrected again to {second}", logs.output[0])
+    async def test_the_latest_cost_stands(self) -> None:
+        charge = await self.use(10)
+        for cost, spent in (30, 30), (5, 5), (40, 40), (30, 40), (0, 40):
+            await self.state(charge, cost)
             await self.assert_spent(spent)
 
     async def test_a_cost_that_changes_while_it_is_sent_is_billed(self) -> None:
-        with self.after("settle", lambda charge: self.meter.set_final_cost(charge, 9)):
+        costs = [9]
+        with self.after("settle", lambda charge: costs and self.meter.set_final_cost(charge, costs.pop())):
             await self.state(await self.use(0), 7)
         await self.assert_spent(9)
 
@@ -376,10 +370,7 @@ class FinalCosts(MeterCase):
             await self.assert_spent(spent)
 
     async def test_a_final_cost_replaces_a_count_beyond_the_debt_cap(self) -> None:
-        with self.assertLogs("coffer.meter"):
-            charge = await self.use(130, at_most=100)
-        await self.wait("1h")
-
+        charge = await self.use(130, at_most=100)
         await self.state(charge, 110)
         await self.assert_spent(110)
         self.assertEqual(await self.cases(), [])
@@ -410,15 +401,11 @@ class Approvals(MeterCase):
         meter.set_final_cost(charge, cost)
         await meter.flush()
 
-    async def test_a_refund_that_awaits_approval_is_the_one_correction(self) -> None:
-        for calls, cost in enumerate([10, 40, 50, 90], 1):
-            charge = await self.use(50)
-            await self.state(self.meter, charge, 20)
-            await self.state(self.other, charge, cost)
-
-            self.assertEqual(await self.decide("approve"), 1)
-            await self.assert_spent(20 * calls)
-            self.assertEqual(self.other.unsettled(), {})
+    async def test_a_later_cost_replaces_one_that_awaits_approval(self) -> None:
+        charge = await self.use(50)
+        await self.state(self.meter, charge, 20)
+        await self.state(self.meter, charge, 90)
+        await self.assert_spent(90)
 
     async def test_a_repeated_cost_keeps_its_request(self) -> None:
         charge = await self.use(50)

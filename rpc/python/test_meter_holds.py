@@ -1,6 +1,7 @@
 """Tests when a meter holds credits, and for how long. See test_meter.py for the server."""
 
 import asyncio
+import contextlib
 import uuid
 from typing import Any
 from unittest import mock
@@ -11,9 +12,11 @@ from test_meter import LOG, NO_RESPONSE, OVERLOADED, MeterCase
 
 class Holds(MeterCase):
     async def call(self, at_most, cost):
-        """Runs a call, and leaves its settlement for later."""
-        async with self.meter.charge(self.wallet, at_most) as charge:
-            self.meter.add(charge, cost)
+        """Runs a call whose bill gets no response."""
+        with mock.patch.object(LOG, "disabled", True), contextlib.ExitStack() as outage:
+            async with self.meter.charge(self.wallet, at_most) as charge:
+                self.meter.add(charge, cost)
+                outage.enter_context(mock.patch.object(self.coffer._transport, "unary", side_effect=NO_RESPONSE))
 
     async def start_job(self, ttl="2h"):
         async with self.meter.charge(self.wallet, 100, ttl=ttl) as charge:
@@ -66,7 +69,8 @@ class Holds(MeterCase):
         settle = self.coffer.credits.settle
 
         async def settle_during_traffic(**fields):
-            await self.call(10, 1)
+            with mock.patch.object(self.coffer.credits, "settle", settle):
+                await self.call(10, 1)
             return await settle(**fields)
 
         with mock.patch.object(self.coffer.credits, "settle", settle_during_traffic):
@@ -189,7 +193,7 @@ class Outages(MeterCase):
         with self.down():
             async with self.charge(500) as charge:
                 self.meter.add(charge, 40)
-        with self.after("charge", mock.Mock(side_effect=NO_RESPONSE)):
+        with self.after("settle", mock.Mock(side_effect=NO_RESPONSE)):
             await self.meter.flush()
 
         self.meter.set_final_cost(charge, 30)
@@ -201,5 +205,5 @@ class Outages(MeterCase):
             async with self.charge(500) as charge:
                 self.meter.add(charge, 40)
 
-        await self.assert_spent(1000)
-        self.assertEqual([case["amount_minor"] for case in await self.cases()], [40])
+        await self.assert_spent(1020)
+        self.assertEqual([case["amount_minor"] for case in await self.cases()], [20])

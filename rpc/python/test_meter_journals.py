@@ -53,6 +53,7 @@ class Journals(MeterCase):
             for _ in range(40):
                 self.meter.add(charge, 1)
             await self.meter.flush()
+            kill(self.meter)
         self.assertEqual(journal.saves, 3)
 
         self.meter = self.new_meter(journal)
@@ -106,6 +107,29 @@ class Journals(MeterCase):
         await self.assert_spent(0)
         self.assertEqual(journal.entries, {})
 
+    async def test_a_process_opens_the_journal_while_another_drains(self) -> None:
+        await self.grant(1000)
+        for calls, journal in enumerate([self.path + "-shared", MemoryJournal()], 1):
+            old = self.new_meter(journal)
+            async with old.charge(self.wallet, 500) as charge:
+                old.add(charge, 10)
+                self.meter = self.new_meter(journal)
+                await self.meter.flush()
+                await self.use(5)
+                old.add(charge, 390)
+            await self.assert_spent(405 * calls)
+
+    async def test_a_process_bills_what_two_have_left_at_its_path(self) -> None:
+        meters = [self.meter, self.new_meter(self.path)]
+        for meter in meters:
+            async with meter.charge(self.wallet, 10) as charge:
+                meter.add(charge, 7)
+                kill(meter)
+
+        self.meter = self.new_meter(self.path)
+        await self.assert_spent(14)
+        self.assertEqual(self.new_meter(self.path).unsettled(), {})
+
     async def test_closing_bills_a_running_call(self) -> None:
         meter = self.new_meter(MemoryJournal())
         async with meter.charge(self.wallet, 50) as charge:
@@ -128,8 +152,8 @@ class Journals(MeterCase):
             Meter(self.coffer, unit="CREDIT", journal=MemoryJournal())
         with self.assertRaisesRegex(TypeError, "use Meter"):
             AsyncMeter(Client(SERVER), unit="CREDIT", journal=MemoryJournal())
-        with self.assertRaisesRegex(TypeError, "journal is None"):
-            self.new_meter(None)
+        with self.assertRaisesRegex(TypeError, "journal is 5"):
+            self.new_meter(5)
         with self.assertRaisesRegex(ValueError, "unit is ''"):
             AsyncMeter(self.coffer, unit="", journal=MemoryJournal())
 
@@ -155,33 +179,53 @@ class Blocking(MeterCase):
         self.assertEqual(meter.unsettled(), {})
         await self.assert_spent(400)
 
-    async def test_a_block_settles_in_the_background(self) -> None:
-        settled, settle = threading.Event(), self.client.credits.settle
+    async def test_a_block_is_billed_before_it_ends_and_while_it_runs(self) -> None:
+        reported, settle = threading.Event(), self.client.credits.settle
 
         def settle_and_tell(**fields: object) -> object:
             response = settle(**fields)
-            settled.set()
+            if fields["amount_minor"] == 7:
+                reported.set()
             return response
 
-        with mock.patch.object(self.client.credits, "settle", settle_and_tell), Meter(self.client, unit="CREDIT", journal=MemoryJournal()) as meter:
+        meter = Meter(self.client, unit="CREDIT")
+        with mock.patch.object(self.client.credits, "settle", settle_and_tell), mock.patch("coffer._totals._REPORT_SECONDS", 0.01):
             with self.assertRaises(KeyError), meter.charge(self.wallet, 50) as charge:
                 meter.add(charge, 7)
+                self.assertTrue(reported.wait(60))
+                meter.add(charge, 2)
                 raise KeyError
-            self.assertTrue(settled.wait(60))
-            await self.assert_spent(7)
+        await self.assert_spent(9)
 
-    async def test_ended_calls_make_room_and_outlive_their_meter(self) -> None:
+    async def test_a_call_takes_two_requests(self) -> None:
+        meter = Meter(self.client, unit="CREDIT")
+        with mock.patch.object(self.client._transport, "unary", wraps=self.client._transport.unary) as unary:
+            for state in meter.add, meter.set_final_cost:
+                with meter.charge(self.wallet, 50) as charge:
+                    state(charge, 7)
+                await self.assert_spent(7 * unary.call_count // 2)
+            meter.close()
+        self.assertEqual([call.args[0] for call in unary.call_args_list], ["CreditService/Hold", "CreditService/Settle"] * 2)
+
+    async def test_flush_raises_while_a_bill_is_unsent(self) -> None:
+        with Meter(self.client, unit="CREDIT") as meter:
+            with mock.patch.object(self.client.credits, "settle", side_effect=NO_RESPONSE), self.assertLogs("coffer.meter"):
+                with meter.charge(self.wallet, 50) as charge:
+                    meter.add(charge, 7)
+                self.assertRaises(CofferError, meter.flush)
+            meter.flush()
+        await self.assert_spent(7)
+
+    async def test_unsent_bills_make_room_and_outlive_their_meter(self) -> None:
         journal = MemoryJournal()
         meter = Meter(self.client, unit="CREDIT", journal=journal)
-        for _ in range(5):
-            with meter.charge(self.wallet, 62) as charge:
-                meter.add(charge, 4)
-        with self.assertRaisesRegex(CofferError, "INSUFFICIENT_BUDGET"), meter.charge(self.wallet, 81):
-            pass
 
-        with meter.charge(self.wallet, 62) as charge:
-            meter.add(charge, 4)
+        with mock.patch.object(Meter, "_wake"), self.assertLogs("coffer.meter"):
+            for _ in range(5):
+                with contextlib.ExitStack() as outage, meter.charge(self.wallet, 62) as charge:
+                    meter.add(charge, 4)
+                    outage.enter_context(mock.patch.object(self.client.credits, "settle", side_effect=NO_RESPONSE))
         kill(meter)
 
         Meter(self.client, unit="CREDIT", journal=journal).close()
-        await self.assert_spent(24)
+        await self.assert_spent(20)

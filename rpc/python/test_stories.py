@@ -4,7 +4,6 @@ import asyncio
 import contextlib
 import itertools
 import os
-import time
 import uuid
 from collections import Counter
 from datetime import timedelta
@@ -13,7 +12,7 @@ from unittest import mock
 
 from billing_fakes import Crash, FakeProvider
 from coffer import Billing, Client, CofferError
-from test_meter import LOG, NO_RESPONSE, SERVER, MeterCase
+from test_meter import LOG, NO_RESPONSE, SERVER, MeterCase, kill
 
 STORIES = Path(__file__).parent.parent / "testdata" / "credit-stories.txt"
 PRICE, TAX = 2400, 400
@@ -30,11 +29,10 @@ class Stories(MeterCase):
         lines = [line for line in STORIES.read_text().splitlines() if line and not line.startswith("#")]
         outcomes, net_cash = Counter(), {}
         first_day = (await self.coffer.operator.get_clock())["ledger_time"][:10]
-        clock = mock.patch("coffer._calls.time", monotonic=lambda: time.monotonic() + self.waited)
 
         for line in lines:
             seed, steps = line.split(": ")
-            with self.subTest(seed=seed), mock.patch.object(LOG, "disabled", True), clock:
+            with self.subTest(seed=seed), mock.patch.object(LOG, "disabled", True):
                 await self.begin(seed)
                 for step in steps.split("; "):
                     name, *words = step.split()
@@ -95,7 +93,7 @@ class Stories(MeterCase):
 
         self.provider = FakeProvider(self.wallet)
         self.billing = Billing(self.service, self.provider, unit="CREDIT")
-        self.payments, self.period, self.counted, self.costs, self.waited = [], [], [], {}, 0
+        self.payments, self.period, self.counted, self.costs = [], [], [], {}
 
         self.path = os.path.join(os.path.dirname(self.path), self.wallet)
         self.restart()
@@ -173,8 +171,12 @@ class Stories(MeterCase):
             self.state(self.counted.pop(), final)
 
     async def step_killed(self, hold, count):
-        with self.unless_refused(), mock.patch.object(self.meter, "_end"):
-            await self.step_call(hold, count)
+        with self.unless_refused():
+            async with self.meter.charge(self.wallet, hold) as charge:
+                self.meter.add(charge, count)
+                self.costs[charge] = count
+                self.counted.append(charge)
+                kill(self.meter)
         self.restart()
 
     async def step_task(self, hold, final):
@@ -204,7 +206,6 @@ class Stories(MeterCase):
 
     async def step_wait(self, hours):
         await self.coffer.operator.advance_clock(duration=timedelta(hours=hours), idempotency_key=uuid.uuid4().hex)
-        self.waited += hours * 3600
 
     async def finish(self):
         for payment_id in self.payments:
@@ -222,7 +223,7 @@ class Stories(MeterCase):
         outcomes = Counter()
 
         for charge, cost in self.costs.items():
-            has_case = any(case["order_id"].startswith(charge) for case in cases)
+            has_case = any(case["order_id"] == charge for case in cases)
             self.assertLessEqual(billed[charge], cost)
             self.assertTrue(billed[charge] == cost or has_case, f"{charge} has paid {billed[charge]} of {cost}")
             outcomes["case" if has_case else "billed"] += 1
@@ -238,7 +239,7 @@ class Stories(MeterCase):
 
     async def billed(self):
         rows = await self.rows()
-        return {charge: -sum(row["amount_minor"] for row in rows if row["job_id"].startswith(charge)) for charge in self.costs}
+        return {charge: -sum(row["amount_minor"] for row in rows if row["job_id"] == charge) for charge in self.costs}
 
     async def check_repeated_webhooks(self):
         before = await self.rows()

@@ -7,7 +7,7 @@ import unittest
 from types import SimpleNamespace
 from typing import Any
 
-from coffer import anthropic_usage, async_pages, openai_usage, pages
+from coffer import anthropic_usage, async_pages, gemini_usage, openai_usage, pages
 
 CONVERTED = {"input_tokens": 200, "cache_read_tokens": 700, "cache_write_tokens": 100, "output_tokens": 50}
 
@@ -26,6 +26,32 @@ class Usage(unittest.TestCase):
             start = shape(input_tokens=200, cache_read_input_tokens=700, cache_creation_input_tokens=100, output_tokens=1)
             delta = shape(input_tokens=None, cache_read_input_tokens=None, cache_creation_input_tokens=None, output_tokens=50)
             self.assertEqual({**anthropic_usage(start), **anthropic_usage(delta)}, CONVERTED)
+
+    def test_the_iterations_of_anthropic_replace_its_other_counts(self) -> None:
+        for shape in dict, SimpleNamespace:
+            compaction = shape(input_tokens=150, cache_read_input_tokens=700, output_tokens=40)
+            message = shape(input_tokens=50, cache_creation_input_tokens=100, output_tokens=10)
+            self.assertEqual(anthropic_usage(shape(input_tokens=50, output_tokens=10, iterations=[compaction, message])), CONVERTED)
+            self.assertEqual(anthropic_usage(shape(output_tokens=10, iterations=[])), {"output_tokens": 10})
+
+    def test_tokens_that_only_the_total_has_are_output(self) -> None:
+        self.assertEqual(openai_usage({"prompt_tokens": 1000, "completion_tokens": 50, "total_tokens": 1350})["output_tokens"], 350)
+        self.assertEqual(openai_usage({"prompt_tokens": 1000, "completion_tokens": 50, "total_tokens": 0})["output_tokens"], 50)
+        self.assertEqual(gemini_usage({"promptTokenCount": 1000, "totalTokenCount": 1350})["output_tokens"], 350)
+
+    def test_gemini_counts_thoughts_as_output_and_the_prompts_of_tools_as_input(self) -> None:
+        sdk = SimpleNamespace(prompt_token_count=880, cached_content_token_count=700, tool_use_prompt_token_count=20, candidates_token_count=10,
+                              thoughts_token_count=40, total_token_count=950)
+        rest = {"promptTokenCount": 880, "cachedContentTokenCount": 700, "toolUsePromptTokenCount": 20, "candidatesTokenCount": 10, "thoughtsTokenCount": 40}
+        for usage in sdk, rest:
+            self.assertEqual(gemini_usage(usage), {**CONVERTED, "cache_write_tokens": 0})
+
+    def test_only_a_usage_without_a_known_field_is_logged(self) -> None:
+        with self.assertLogs("coffer.meter") as logs:
+            for convert in openai_usage, anthropic_usage, gemini_usage:
+                for usage in None, {}, SimpleNamespace(output_tokens=None), {"tokens": 5}:
+                    self.assertEqual(convert(usage), {})
+        self.assertEqual(len(logs.output), 3)
 
 
 class Pages(unittest.TestCase):

@@ -19,12 +19,12 @@ from ._meter import AsyncMeter, Meter
 from ._options import Region
 from ._pages import async_pages, pages
 from ._payment import RENEWAL_GRACE, AsyncProvider, AsyncTopUpProvider, Payment, Provider, Reversal, TopUpProvider
-from ._usage import anthropic_usage, openai_usage
+from ._usage import anthropic_usage, gemini_usage, openai_usage
 from ._webhook import verify_webhook
 from .v1.orders import CartDiscount, CartLine, RefundLine
 
 __all__ = [
     "AsyncBilling", "AsyncClient", "AsyncJournal", "AsyncMeter", "AsyncProvider", "AsyncTopUpProvider", "Billing", "CartDiscount", "CartLine", "Client",
     "CofferError", "Journal", "MemoryJournal", "Meter", "Payment", "Provider", "RENEWAL_GRACE", "RefundLine", "Region", "Reversal", "TopUpProvider",
-    "anthropic_usage", "async_pages", "openai_usage", "pages", "verify_webhook",
+    "anthropic_usage", "async_pages", "gemini_usage", "openai_usage", "pages", "verify_webhook",
 ]

@@ -15,7 +15,6 @@ from ._async_client import AsyncClient
 from ._blocking import Awaiting, finish
 from ._client import Client
 from ._error import CofferError
-from ._pages import async_pages
 from ._payment import AsyncProvider, AsyncTopUpProvider, Payment, Provider
 
 _MAX_KEY_BYTES = 128
@@ -44,10 +43,11 @@ class Billing:
         finish(self._billing.sync(payment_id))
 
     def top_up(self, wallet: str) -> None:
-        """Buys a pack if spending has taken the wallet below its lowest alert. Call this for every alert.
+        """Buys a pack if the wallet has top_up_due. Call this for every alert.
 
-        It needs a TopUpProvider. A frozen wallet gets no top-up, and neither does a wallet that a void or an expiry has
-        left low. To resume after a declined top-up, have the customer pay one, and return that from last_top_up.
+        It needs a TopUpProvider. A frozen wallet gets no top-up, and a wallet that a void or an expiry has left low gets
+        none until it is used again. To resume after a declined top-up, have the customer pay one, and return that from
+        last_top_up.
         """
         finish(self._billing.top_up(wallet))
 
@@ -92,7 +92,9 @@ class AsyncBilling:
                 return
             await self._apply(last)  # its webhook may be late, and the balance must include it
 
-        if await self._provider.has_reversal(wallet) or not await self._has_run_low(wallet):
+        if await self._provider.has_reversal(wallet):
+            return
+        if not (await self._coffer.credits.get_wallet(wallet=wallet))["wallet"]["top_up_due"]:
             return
         if await self._provider.top_ups_today(wallet) >= self._daily_top_ups:
             return
@@ -100,26 +102,6 @@ class AsyncBilling:
         # Whoever has seen the same last top-up sends the same key, so concurrent calls buy once.
         key = _key("top-up", wallet, last.id if last else "")
         await self._apply(await self._provider.buy_top_up(wallet, key))
-
-    async def _has_run_low(self, wallet: str) -> bool:
-        """Reports whether the wallet is below its lowest alert, and neither a void nor an expiry has a part in that."""
-        state = (await self._coffer.credits.get_wallet(wallet=wallet))["wallet"]
-        alerts = [state["policy"]["alert_below_minor"], *state["policy"]["more_alerts_below_minor"]]
-        lowest = min((alert for alert in alerts if alert > 0), default=0)
-
-        # Held credits count, because most of a hold usually returns.
-        unspent = state["balance_minor"] + state["held_minor"]
-        if state["state"] != "BUDGET_STATE_OPEN" or lowest == 0 or unspent >= lowest:
-            return False
-
-        # The provider knows nothing of voids by hand. After an expiry, the customer may have left.
-        async for page in async_pages(self._coffer.credits.statement, wallet=wallet, by_job=True, newest_first=True):
-            for row in page["rows"]:
-                if row["balance_minor"] >= lowest:
-                    return True
-                if row["kind"] in ("STATEMENT_ROW_KIND_VOID", "STATEMENT_ROW_KIND_EXPIRY"):
-                    return False
-        return True
 
     async def _apply(self, payment: Payment) -> None:
         if not payment.paid:

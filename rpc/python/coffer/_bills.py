@@ -1,4 +1,4 @@
-"""What each unbilled call owes. The bills are in memory, and each change goes on to the journal."""
+"""What each unbilled call owes. The bills are in memory, and each change goes on to the journal, if there is one."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import dataclasses
 import functools
 import inspect
 import json
-from typing import Any, Awaitable, Mapping, TypedDict
+from typing import Any, Awaitable, Iterable, Mapping, Sequence, TypedDict
 
 from ._journal import AsyncJournal, Journal
 from .v1.messages import ModelUsage
@@ -20,6 +20,11 @@ class Unheld(TypedDict):
     attributes: dict[str, str]
 
 
+class Total(TypedDict):
+    cost: int
+    usage: ModelUsage
+
+
 @dataclasses.dataclass(frozen=True)
 class Bill:
     cost: int
@@ -27,6 +32,31 @@ class Bill:
     #: The cost is final, as opposed to a count.
     final: bool = False
     unheld: Unheld | None = None
+    #: The unsent final costs that were stated before this one. Coffer needs them all: a final 0 does not replace a final 40.
+    earlier: Sequence[Total] = ()
+
+    def finals(self) -> list[Total]:
+        return [*self.earlier, {"cost": self.cost, "usage": self.usage}] if self.final else []
+
+    def with_finals(self, finals: Sequence[Total]) -> Bill:
+        return Bill(finals[-1]["cost"], finals[-1]["usage"], True, self.unheld, finals[:-1])
+
+    def followed_by(self, later: Sequence[Total]) -> Bill:
+        """Returns the bill with further final costs, which replace its count."""
+        finals = self.finals()
+        return self.with_finals(finals + [total for total in later if total not in finals])
+
+    def first(self) -> Bill:
+        """Returns the total to send next."""
+        return self.with_finals(self.finals()[:1]) if self.final else self
+
+    def without(self, sent: Bill) -> Bill | None:
+        """Returns what is left to send after a total. Final costs may have been stated while that total was on its way."""
+        finals = [total for total in self.finals() if total not in sent.finals()]
+        return self.with_finals(finals) if finals else None
+
+    def entry(self) -> str:
+        return json.dumps({name: value for name, value in vars(self).items() if name != "earlier" or value})
 
 
 class Bills:
@@ -36,8 +66,8 @@ class Bills:
     In both cases, memory changes first, so a journal that fails loses no bill while the process lives.
     """
 
-    def __init__(self, journal: Journal | AsyncJournal) -> None:
-        self._journal = journal
+    def __init__(self, journal: Journal | AsyncJournal | None) -> None:
+        self._journal: Any = journal
         self._bills: dict[str, Bill] = {}
         self._unheld: dict[str, set[str]] = {}  # charge IDs by wallet
         self._unsaved: set[str] = set()
@@ -47,7 +77,7 @@ class Bills:
         self._loading: Awaitable[Mapping[str, str]] | None = None
         self.is_loaded: bool = False
 
-        entries = journal.load()
+        entries = {} if journal is None else journal.load()
         if isinstance(entries, Awaitable):
             self._loading = entries
         else:
@@ -75,8 +105,12 @@ class Bills:
 
             # A final cost may have been stated while the journal was read.
             newer = self._bills.get(charge_id)
-            self._remember(charge_id, dataclasses.replace(newer, unheld=stored.unheld) if newer else stored)
+            self._remember(charge_id, stored.followed_by(newer.finals()) if newer else stored)
         self.is_loaded = True
+
+    def is_empty(self) -> bool:
+        """Reports whether nothing is left to load, to send or to write."""
+        return self.is_loaded and not (self._bills or self._unsaved or self._writes)
 
     def get(self, charge_id: str) -> Bill | None:
         return self._bills.get(charge_id)
@@ -120,16 +154,23 @@ class Bills:
             if writes:
                 await asyncio.wait(writes)
 
-        if any(waiting in self._unsaved and waiting not in self._writes for waiting in ids):
+        self.check(ids)
+
+    def check(self, ids: Iterable[str] | None = None) -> None:
+        """Raises the journal's error if the last write of one of these calls, or of any call, has failed."""
+        if any(waiting in self._unsaved and waiting not in self._writes for waiting in (self._unsaved if ids is None else ids)):
             raise self._failure
 
     def _write(self, charge_id: str) -> None:
+        if self._journal is None:
+            return
+
         self._unsaved.add(charge_id)
         if not self.is_loaded or charge_id in self._writes:
             return
 
         bill = self._bills.get(charge_id)
-        result = self._journal.save(charge_id, json.dumps(vars(bill))) if bill else self._journal.remove(charge_id)
+        result = self._journal.save(charge_id, bill.entry()) if bill else self._journal.remove(charge_id)
         self._unsaved.remove(charge_id)
 
         if inspect.isawaitable(result):

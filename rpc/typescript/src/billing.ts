@@ -6,7 +6,6 @@
  */
 import type { Coffer } from "./client.js";
 import { isRejected } from "./error.js";
-import { pages } from "./pages.js";
 import { checkPayment, grantName, keyOf, type Provider, type ProviderPayment, type Step, stepsOf, type TopUpProvider } from "./payment.js";
 import type { VoidGrantInput } from "./wallets.js";
 
@@ -54,10 +53,10 @@ export class Billing {
   }
 
   /**
-   * Buys a pack if spending has taken the wallet below its lowest alert. Call this for every alert.
+   * Buys a pack if the wallet has `topUpDue`. Call this for every alert.
    *
-   * It needs a `TopUpProvider`. A frozen wallet gets no top-up, and neither does a wallet that a void or an expiry has
-   * left low. To resume after a declined top-up, have the customer pay one, and return that from `lastTopUp`.
+   * It needs a `TopUpProvider`. A frozen wallet gets no top-up, and a wallet that a void or an expiry has left low gets
+   * none until it is used again. To resume after a declined top-up, have the customer pay one, and return that from `lastTopUp`.
    */
   async topUp(wallet: string): Promise<void> {
     const provider = this.provider as TopUpProvider;
@@ -75,7 +74,10 @@ export class Billing {
       await this.apply(last); // its webhook may be late, and the balance must include it
     }
 
-    if ((await provider.hasReversal(wallet)) || !(await this.hasRunLow(wallet))) {
+    if (await provider.hasReversal(wallet)) {
+      return;
+    }
+    if (!(await this.coffer.wallets.getWallet({ wallet })).wallet.topUpDue) {
       return;
     }
     if ((await provider.topUpsToday(wallet)) >= this.dailyTopUps) {
@@ -84,32 +86,6 @@ export class Billing {
 
     // Whoever has seen the same last top-up sends the same key, so concurrent calls buy once.
     await this.apply(await provider.buyTopUp(wallet, keyOf("top-up", wallet, last?.id ?? "")));
-  }
-
-  /** Reports whether the wallet is below its lowest alert, and neither a void nor an expiry has a part in that. */
-  private async hasRunLow(wallet: string): Promise<boolean> {
-    const { wallets } = this.coffer;
-    const { state, policy, balanceMinor, heldMinor } = (await wallets.getWallet({ wallet })).wallet;
-    const alerts = [policy.alertBelowMinor, ...policy.moreAlertsBelowMinor].filter((alert) => alert > 0);
-    const lowest = Math.min(...alerts);
-
-    // Held credits count, because most of a hold usually returns.
-    if (state !== "BUDGET_STATE_OPEN" || alerts.length === 0 || balanceMinor + heldMinor >= lowest) {
-      return false;
-    }
-
-    // The provider knows nothing of voids by hand. After an expiry, the customer may have left.
-    for await (const { rows } of pages((pageToken) => wallets.statement({ wallet, byJob: true, newestFirst: true, pageToken }))) {
-      for (const row of rows) {
-        if (row.balanceMinor >= lowest) {
-          return true;
-        }
-        if (row.kind === "STATEMENT_ROW_KIND_VOID" || row.kind === "STATEMENT_ROW_KIND_EXPIRY") {
-          return false;
-        }
-      }
-    }
-    return true;
   }
 
   private async apply(payment: ProviderPayment): Promise<void> {

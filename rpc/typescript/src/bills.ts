@@ -1,4 +1,6 @@
-/** What each unbilled call owes. The bills are in memory, and each change goes on to the journal. */
+/** What each unbilled call owes. The bills are in memory, and each change goes on to the journal, if there is one. */
+import { isDeepStrictEqual } from "node:util";
+
 import type { Entries, Journal } from "./journal.js";
 import type { UsageInput } from "./wallets.js";
 
@@ -8,12 +10,53 @@ export interface Unheld {
   attributes: Record<string, string>;
 }
 
-export interface Bill {
+export interface Total {
   readonly cost: number;
   readonly usage?: UsageInput;
+}
+
+export interface Bill extends Total {
   /** The cost is final, as opposed to a count. */
   readonly final?: boolean;
   readonly unheld?: Unheld;
+  /** The unsent final costs that were stated before this one. Coffer needs them all: a final 0 does not replace a final 40. */
+  readonly earlier?: Total[];
+}
+
+export function checkAmount(name: string, amount: number, least = 0): void {
+  if (!Number.isSafeInteger(amount) || amount < least) {
+    throw new RangeError(`${name} is ${amount} (allowed: an integer from ${least}, in minor units)`);
+  }
+}
+
+/** Returns a bill with the final costs of a later one, which replace its count. */
+export function followedBy(bill: Bill, later: Bill): Bill {
+  return withFinals(bill, [...finalsOf(bill), ...finalsBeyond(later, bill)]);
+}
+
+/** Returns the total to send next. */
+export function firstOf(bill: Bill): Bill {
+  return bill.final ? withFinals(bill, finalsOf(bill).slice(0, 1)) : bill;
+}
+
+/** Returns what is left to send after a total. Final costs may have been stated while that total was on its way. */
+export function without(bill: Bill, sent: Bill): Bill | undefined {
+  const finals = finalsBeyond(bill, sent);
+  return finals.length > 0 ? withFinals(bill, finals) : undefined;
+}
+
+function finalsOf({ cost, usage, final, earlier = [] }: Bill): Total[] {
+  return final ? [...earlier, { cost, usage }] : [];
+}
+
+/** Returns the final costs of a bill that another lacks. */
+function finalsBeyond(bill: Bill, other: Bill): Total[] {
+  const known = finalsOf(other);
+  return finalsOf(bill).filter(({ cost, usage = {} }) => !known.some((total) => total.cost === cost && isDeepStrictEqual(total.usage ?? {}, usage)));
+}
+
+function withFinals({ unheld }: Bill, finals: Total[]): Bill {
+  return { ...finals.at(-1)!, final: true, unheld, earlier: finals.length > 1 ? finals.slice(0, -1) : undefined };
 }
 
 /**
@@ -28,10 +71,10 @@ export class Bills {
   private readonly writes = new Map<string, Promise<void>>();
   private failure: unknown;
 
-  private isLoaded = false;
+  isLoaded = false;
   private loading?: Promise<void>;
 
-  constructor(private readonly journal: Journal) {
+  constructor(private readonly journal?: Journal) {
     this.startLoading();
   }
 
@@ -44,7 +87,7 @@ export class Bills {
   }
 
   private startLoading(): void {
-    const entries = this.journal.load();
+    const entries = this.journal?.load() ?? {};
     if (!isPromise(entries)) {
       this.restore(entries);
       return;
@@ -62,9 +105,14 @@ export class Bills {
 
       // A final cost may have been stated while the journal was read.
       const newer = this.bills.get(id);
-      this.remember(id, newer ? { ...newer, unheld: stored.unheld } : stored);
+      this.remember(id, newer ? followedBy(stored, newer) : stored);
     }
     this.isLoaded = true;
+  }
+
+  /** Whether nothing is left to load, to send or to write. */
+  get isEmpty(): boolean {
+    return this.isLoaded && this.bills.size + this.unsaved.size + this.writes.size === 0;
   }
 
   get(id: string): Bill | undefined {
@@ -118,12 +166,21 @@ export class Bills {
     await Promise.all(ids.map((id) => this.writes.get(id)));
     await Promise.all(ids.map((id) => this.writes.get(id)));
 
+    this.check(ids);
+  }
+
+  /** Throws the journal's error if the last write of one of these calls has failed. */
+  check(ids = [...this.unsaved]): void {
     if (ids.some((id) => this.unsaved.has(id) && !this.writes.has(id))) {
       throw this.failure;
     }
   }
 
   private write(id: string): void {
+    if (!this.journal) {
+      return;
+    }
+
     this.unsaved.add(id);
     if (!this.isLoaded || this.writes.has(id)) {
       return;

@@ -8,7 +8,7 @@ export { toHoldOrderRequest } from "./orders.js";
 export { pages } from "./pages.js";
 export { type Provider, type ProviderPayment, type Reversal, renewalGraceSeconds, type TopUpProvider } from "./payment.js";
 export type { Plain } from "./plain.js";
-export { type AnthropicUsage, anthropicUsage, type OpenAIUsage, openaiUsage } from "./usage.js";
+export { type AnthropicUsage, anthropicUsage, type GeminiUsage, geminiUsage, type OpenAIUsage, openaiUsage } from "./usage.js";
 export type * from "./wallets.js";
 export { verifyWebhook } from "./webhook.js";
 

@@ -1,26 +1,24 @@
 /**
  * Meters calls against prepaid wallets.
  *
- * Each call is held in Coffer before it starts. What it owes is written to a journal as it runs, and `run` settles it
- * from there. So neither an aborted request, nor an outage of Coffer, nor a crash of the process loses a charge.
+ * Each call is held in Coffer before it starts, states its count every 10 seconds, and is billed when it ends. If the process
+ * dies, Coffer bills the last count that it has. With a journal, the next process bills the rest.
  */
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { type Bill, Bills } from "./bills.js";
+import { type Bill, Bills, checkAmount, followedBy } from "./bills.js";
 import type { Coffer } from "./client.js";
 import { CofferError, isRejected } from "./error.js";
 import { FileJournal, type Journal } from "./journal.js";
-import { Payer } from "./payer.js";
-import { modelOf, sendable } from "./usage.js";
+import { type Failure, inBatches, isOutage, Outbox } from "./outbox.js";
+import { Hold } from "./totals.js";
+import { modelOf, updated } from "./usage.js";
 import type { UsageInput } from "./wallets.js";
 
 const defaultTtl = "900s";
-const flushMs = 100;
-const failedFlushMs = 1_000;
-const retryMs = 30_000;
-const maxRetryMs = 24 * 3_600_000;
-const concurrentBills = 50;
+const tickMs = 100;
+const failedTickMs = 1_000;
 
 /** The rejections of a hold for which the holds of ended calls may be to blame. */
 const noRoom = ["DEBT_CAP", "INSUFFICIENT_BUDGET", "LIMIT_REACHED"];
@@ -28,8 +26,8 @@ const noRoom = ["DEBT_CAP", "INSUFFICIENT_BUDGET", "LIMIT_REACHED"];
 export interface MeterOptions {
   /** The unit of your wallets, such as "CREDIT" or "USD/6". */
   unit: string;
-  /** The path of this process's own file, on a disk that outlives the process, or another journal. */
-  journal: string | Journal;
+  /** The path of this process's own file, on a disk that outlives the process, or another journal. Defaults to none. */
+  journal?: string | Journal;
 }
 
 export interface MeteredCall {
@@ -37,7 +35,7 @@ export interface MeteredCall {
   /** The most that the call can cost, including its prompt. */
   atMost: number;
   attributes?: Record<string, string>;
-  /** How long the hold lasts, which must be longer than the call. Defaults to 15 minutes. */
+  /** How long the hold lasts without a sign of life. Defaults to 15 minutes. */
   ttl?: `${number}s`;
   /**
    * If Coffer does not answer, the call runs without a hold, as long as the wallet's unheld, unbilled calls in this process
@@ -46,25 +44,26 @@ export interface MeteredCall {
   outageAllowance?: number;
 }
 
-/** Holds and settles the charges of one process. Keep `run` running, and await `close` before the process ends. */
+interface Running {
+  /** Set while the call sends running totals. */
+  hold?: Hold;
+  isKept?: boolean;
+  isFinal?: boolean;
+}
+
+/** Holds and settles the charges of one process. Its timer sends running totals and repeats unsent bills, but keeps no process alive. */
 export class Meter {
   private readonly unit: string;
-  private readonly payer: Payer;
+  private readonly hasJournal: boolean;
   private readonly bills: Bills;
-  private readonly file?: FileJournal;
+  private readonly outbox: Outbox;
 
   // The rest is not in the journal, because the calls of the previous process have ended.
-  private readonly running = new Set<string>();
-  /** The running calls that end by webhook. */
-  private readonly kept = new Set<string>();
+  private readonly running = new Map<string, Running>();
   /** The maximums of the unheld calls whose cost is still open. */
   private readonly maximums = new Map<string, number>();
-  /** For each bill that has failed, the time of its next try, and the pause after that try. */
-  private retries = new WeakMap<Bill, { due: number; pauseMs: number }>();
-  /** The number of bills that Coffer has taken. */
-  private finished = 0;
 
-  private flushing: Promise<unknown> = Promise.resolve();
+  private timer?: Promise<void>;
   private closing?: Promise<void>;
 
   constructor(
@@ -75,19 +74,22 @@ export class Meter {
       throw new TypeError(`unit is ${unit} (allowed: the unit of your wallets, such as "CREDIT")`);
     }
     const isJournal = typeof journal === "object" && [journal?.load, journal?.save, journal?.remove].every((method) => typeof method === "function");
-    if (!journal || (typeof journal !== "string" && !isJournal)) {
-      throw new TypeError(`journal is ${journal} (allowed: a path, new MemoryJournal(), or an object with load, save and remove)`);
+    if (journal !== undefined && !isJournal && !(journal && typeof journal === "string")) {
+      throw new TypeError(`journal is ${journal} (allowed: undefined, a path, or an object with load, save and remove)`);
     }
 
     this.unit = unit;
-    this.payer = new Payer(coffer, unit);
-    this.file = typeof journal === "string" ? new FileJournal(journal) : undefined;
-    this.bills = new Bills(this.file ?? (journal as Journal));
+    this.hasJournal = journal !== undefined;
+    this.bills = new Bills(typeof journal === "string" ? new FileJournal(journal) : journal);
+    this.outbox = new Outbox(coffer, unit, this.bills, { isRunning: (id) => this.running.has(id), forget: (id) => this.forget(id) });
+    this.wake();
   }
 
   /**
-   * Holds the most that a call can cost, and runs the work with the charge's ID. Throws a `CofferError` if the work must
-   * not start. However the work ends, the meter bills the final cost, or else the count. Without either, it releases the hold.
+   * Holds the most that a call can cost, and runs the work with the charge's ID. Throws a `CofferError` if the work must not start.
+   *
+   * However the work ends, the meter bills the final cost, or else the count. Without either, it releases the hold. The
+   * result waits for that unless Coffer is down. A bill that fails throws nothing, and is repeated.
    */
   async charge<Result>(call: MeteredCall, work: (id: string) => Promise<Result> | Result): Promise<Result> {
     checkAmount("atMost", call.atMost, 1);
@@ -95,9 +97,7 @@ export class Meter {
     await this.bills.load();
 
     const id = await this.holdMakingRoom(call).catch((error) => {
-      // An overloaded server has answered, and work without a hold would defeat its refusal.
-      const isOutage = error instanceof CofferError && error.unanswered && error.reason !== "OVERLOADED";
-      if (!isOutage || !this.fitsAllowance(call)) {
+      if (!isOutage(error) || !this.fitsAllowance(call)) {
         throw error;
       }
 
@@ -109,6 +109,9 @@ export class Meter {
       return await work(id);
     } finally {
       this.end(id);
+      if (!this.outbox.inOutage && !this.closing) {
+        await this.outbox.send(id);
+      }
     }
   }
 
@@ -116,8 +119,8 @@ export class Meter {
   add(id: string, cost: number): void {
     checkAmount("cost", cost);
 
-    const bill = this.counting(id);
-    if (!bill.final) {
+    const bill = this.countOf(id);
+    if (bill) {
       this.bills.set(id, { ...bill, cost: bill.cost + cost });
     }
   }
@@ -126,17 +129,17 @@ export class Meter {
   setCount(id: string, cost: number, usage?: UsageInput): void {
     checkAmount("cost", cost);
 
-    const bill = this.counting(id);
-    if (!bill.final) {
+    const bill = this.countOf(id);
+    if (bill) {
       this.bills.set(id, { ...bill, cost, usage: updated(bill.usage, usage ?? {}) });
     }
   }
 
   /**
-   * States what a call has cost in all, which ends its count. Any process may do so, at any time and repeatedly.
+   * States what a call has cost in all, with its model and tokens. Any process may do so, at any time and repeatedly.
    *
-   * If the call is settled, the meter charges or refunds the difference. It does so once, and only logs a later cost.
-   * `usage` has the call's model and tokens. The first tokens to reach Coffer stand.
+   * This ends the count, and Coffer bills or refunds the difference. The latest cost stands, but 0 yields to any other.
+   * The meter starts sending at once. Await `flush` before you answer a webhook.
    */
   setFinalCost(id: string, cost: number, usage?: UsageInput): void {
     checkAmount("cost", cost);
@@ -145,11 +148,23 @@ export class Meter {
     }
     this.checkOpen();
 
-    if (!this.running.has(id)) {
+    const call = this.running.get(id);
+    if (call) {
+      call.isFinal = true;
+    } else {
       this.maximums.delete(id);
     }
-    const bill = this.bills.get(id);
-    this.bills.set(id, { cost, usage: usage ? updated(bill?.usage, usage) : bill?.usage, final: true, unheld: bill?.unheld });
+
+    const bill = this.bills.get(id) ?? { cost: 0 };
+    this.outbox.reset(id);
+    try {
+      this.bills.set(id, followedBy(bill, { cost, usage: usage ? updated(bill.usage, usage) : bill.usage, final: true }));
+    } finally {
+      this.wake();
+      if (this.bills.isLoaded) {
+        void this.outbox.send(id);
+      }
+    }
   }
 
   /**
@@ -157,54 +172,59 @@ export class Meter {
    * once the provider has accepted a task that ends by webhook. Only `setFinalCost` bills that task.
    */
   keepHold(id: string): void {
-    const bill = this.counting(id);
-    if (bill.final) {
+    const bill = this.countOf(id);
+    if (!bill) {
       return; // the webhook has already come
     }
     if (bill.cost > 0) {
       throw new Error(`charge ${id} has a count`);
     }
 
-    // An unheld task keeps its bill of 0, which tells Coffer the wallet that its final cost corrects.
-    this.kept.add(id);
+    // An unheld task keeps its bill of 0, which tells Coffer the wallet that its final cost is for.
+    this.running.set(id, { isKept: true });
     if (!bill.unheld) {
       this.bills.delete(id);
     }
   }
 
-  /** Settles charges until the meter is closed, or the signal aborts. */
+  /** Keeps the process alive until the meter is closed, or the signal aborts. The meter works without this call. */
   async run(signal?: AbortSignal): Promise<void> {
     while (!this.closing && !signal?.aborted) {
-      try {
-        await this.flush();
-        await sleep(flushMs);
-      } catch (error) {
-        console.error("the meter cannot flush:", error);
-        await sleep(failedFlushMs);
-      }
+      await sleep(tickMs);
     }
   }
 
-  /** Tries once to send each bill that is due, and stops early in an outage. Waits for the journal, and throws only if that fails. */
+  /**
+   * Tries to send every bill now, and stops early in an outage. Without a journal, it throws the error of a bill that stays
+   * unsent, but a rejection only once. With a journal, it waits for the journal, and throws only if that fails.
+   */
   async flush(): Promise<void> {
     this.checkOpen();
-    await this.flushInTurn();
+
+    const failure = await this.sendAll();
+    if (failure && !this.hasJournal) {
+      throw failure;
+    }
   }
 
-  private flushInTurn(): Promise<void> {
-    // One flush at a time, so that an earlier cost cannot overtake the one that has replaced it.
-    const flush = this.flushing.then(() => this.sendDue());
-    this.flushing = flush.catch(() => {});
-    return flush;
+  private async sendAll(): Promise<Failure> {
+    if (!this.bills.isLoaded) {
+      await this.bills.load();
+    }
+    const failure = await this.outbox.sendAll();
+
+    this.bills.retry();
+    await this.bills.saved();
+    return failure;
   }
 
-  /** Returns the cost of each call that has ended and that Coffer has yet to take, by charge ID. */
+  /** Returns the ended and final costs that Coffer has yet to take, by charge ID. */
   unsettled(): Map<string, number> {
-    const owing = this.ended().filter(([, bill]) => bill.cost > 0 || bill.final);
+    const owing = this.outbox.unsent().filter(([, bill]) => bill.cost > 0 || bill.final);
     return new Map(owing.map(([id, bill]) => [id, bill.cost]));
   }
 
-  /** Ends `run` and all calls, and tries each bill once more. The next process settles what is left in the journal. */
+  /** Ends all calls, and tries each bill once more. It logs the bills that are left. */
   close(): Promise<void> {
     this.closing ??= this.shut();
     return this.closing;
@@ -212,35 +232,80 @@ export class Meter {
 
   private async shut(): Promise<void> {
     this.running.clear();
-    await this.flushing;
-    this.retries = new WeakMap();
-
     try {
-      await this.flushInTurn();
+      await this.sendAll();
     } finally {
-      this.file?.close();
-
-      const left = this.unsettled().size;
-      if (left > 0) {
-        console.warn(`the meter closes with ${left} unsettled calls, which stay in its journal`);
+      const left = this.unsettled();
+      if (left.size > 0) {
+        const fate = this.hasJournal ? "stay in its journal" : `are lost: ${JSON.stringify(Object.fromEntries(left))}`;
+        console.warn(`the meter closes with ${left.size} unsettled calls, which ${fate}`);
       }
     }
   }
 
+  /** Starts the timer unless it runs. It ends once the meter is idle. */
+  private wake(): void {
+    this.timer ??= this.tickUntilIdle();
+  }
+
+  private async tickUntilIdle(): Promise<void> {
+    await sleep(tickMs, undefined, { ref: false });
+    while (!this.closing && !this.bills.isEmpty) {
+      let pauseMs = tickMs;
+      try {
+        await this.tick();
+      } catch (error) {
+        console.error("the meter cannot use its journal:", error);
+        pauseMs = failedTickMs;
+      }
+      await sleep(pauseMs, undefined, { ref: false });
+    }
+    this.timer = undefined;
+  }
+
+  private async tick(): Promise<void> {
+    await this.bills.load();
+
+    const now = performance.now();
+    const counts = [...this.running].flatMap(([id, { hold }]) => (hold && hold.due <= now ? [{ id, due: hold.due }] : []));
+    await inBatches(counts.sort((a, b) => a.due - b.due).map(({ id }) => id), (id) => this.report(id));
+    await this.outbox.sendEach(this.outbox.due(now));
+
+    // A slow journal must not delay the running totals, so the timer does not wait for its writes.
+    try {
+      this.bills.check();
+    } finally {
+      this.bills.retry();
+    }
+  }
+
+  /** Sends the running total of a call that still counts. */
+  private async report(id: string): Promise<Failure> {
+    const [call, count] = [this.running.get(id), this.bills.get(id)];
+    if (!call?.hold || !count || call.isFinal) {
+      return undefined;
+    }
+
+    return this.outbox.watch(call.hold.report(this.coffer, count)).catch((error) => {
+      console.warn(`the running total of charge ${id} failed: ${error}`);
+      return error;
+    });
+  }
+
   private async holdMakingRoom(call: MeteredCall): Promise<string> {
-    const { finished } = this;
+    const { finished } = this.outbox;
     try {
       return await this.hold(call);
     } catch (error) {
-      // A flush may have made room between the refusal and its response.
-      const mayHaveRoom = isRejected(error, ...noRoom) && (this.finished > finished || this.due().length > 0);
+      // A bill may have made room between the refusal and its response.
+      const mayHaveRoom = isRejected(error, ...noRoom) && (this.outbox.finished > finished || this.outbox.unrejected().length > 0);
       if (!mayHaveRoom) {
         throw error;
       }
     }
 
-    // Of 1,100 credits, the last call still holds 620, although it cost 40. Its settlement makes room for this one.
-    await this.flush();
+    // After an outage, the last call still holds 620 of 1,100 credits, although it cost 40. Its bill makes room for this one.
+    await this.outbox.sendEach(this.outbox.unrejected());
     return this.hold(call);
   }
 
@@ -248,9 +313,9 @@ export class Meter {
     const { wallet, atMost, attributes, ttl = defaultTtl } = call;
     const id = await this.open(call, { isHeld: true });
 
+    const start = performance.now();
     try {
-      await this.coffer.wallets.hold({ jobId: id, wallet, amountMinor: atMost, currency: this.unit, ttl, attributes });
-      return id;
+      await this.outbox.watch(this.coffer.wallets.hold({ jobId: id, wallet, amountMinor: atMost, currency: this.unit, ttl, attributes }));
     } catch (error) {
       this.end(id);
 
@@ -261,6 +326,10 @@ export class Meter {
       }
       throw error;
     }
+
+    this.checkOpen();
+    this.running.set(id, { hold: new Hold(id, Number.parseFloat(ttl) * 1000, start) });
+    return id;
   }
 
   /** The allowance is 500. One call has cost 40, and another runs with a maximum of 300. So this one may cost up to 160. */
@@ -275,7 +344,8 @@ export class Meter {
 
     // The ID is never the caller's: repeating one would replay its hold, and the second call would be free.
     const id = randomUUID();
-    this.running.add(id);
+    this.running.set(id, {});
+    this.wake();
     if (!isHeld) {
       this.maximums.set(id, atMost);
     }
@@ -293,13 +363,12 @@ export class Meter {
   }
 
   private end(id: string): void {
-    const costIsOpen = this.kept.has(id) && !this.bills.get(id)?.final;
+    const call = this.running.get(id);
+    const costIsOpen = call?.isKept && !call.isFinal;
     if (!costIsOpen) {
       this.maximums.delete(id);
     }
-
     this.running.delete(id);
-    this.kept.delete(id);
   }
 
   private forget(id: string): void {
@@ -317,76 +386,14 @@ export class Meter {
     }
   }
 
-  private counting(id: string): Bill {
+  /** Returns the count of a running call, or undefined if a final cost has ended it. */
+  private countOf(id: string): Bill | undefined {
     this.checkOpen();
 
-    const bill = this.bills.get(id);
-    if (!bill || !this.running.has(id) || this.kept.has(id)) {
+    const call = this.running.get(id);
+    if (!call || call.isKept) {
       throw new Error(`charge ${id} is not running`);
     }
-    return bill;
-  }
-
-  private ended(): [string, Bill][] {
-    return this.bills.entries().filter(([id]) => !this.running.has(id));
-  }
-
-  /** Returns the IDs of the bills to send: first the new ones, and then those that have waited longest. */
-  private due(): string[] {
-    const now = Date.now();
-    const bills = this.ended().map(([id, bill]) => ({ id, due: this.retries.get(bill)?.due ?? 0 }));
-    return bills.filter(({ due }) => due <= now).sort((a, b) => a.due - b.due).map(({ id }) => id);
-  }
-
-  private async sendDue(): Promise<void> {
-    await this.bills.load();
-
-    for (const ids = this.due(); ids.length > 0; ) {
-      const answered = await Promise.all(ids.splice(0, concurrentBills).map((id) => this.send(id)));
-      if (!answered.includes(true)) {
-        break;
-      }
-    }
-
-    this.bills.retry();
-    await this.bills.saved();
-  }
-
-  /** Tries once to send a bill, and returns whether Coffer has answered. */
-  private async send(id: string): Promise<boolean> {
-    const bill = this.bills.get(id);
-    if (!bill) {
-      return true;
-    }
-
-    try {
-      await this.payer.pay(id, bill);
-    } catch (error) {
-      console.warn(`charge ${id} of ${bill.cost} failed: ${error}`);
-
-      // Coffer stores each rejection, so a rejected bill is tried less and less often.
-      const pauseMs = this.retries.get(bill)?.pauseMs ?? retryMs;
-      const nextPauseMs = isRejected(error) ? Math.min(2 * pauseMs, maxRetryMs) : pauseMs;
-      this.retries.set(bill, { due: Date.now() + pauseMs, pauseMs: nextPauseMs });
-      return isRejected(error);
-    }
-
-    // A final cost may have replaced the bill meanwhile, and is still to be sent.
-    this.finished++;
-    if (this.bills.get(id) === bill) {
-      this.forget(id);
-    }
-    return true;
-  }
-}
-
-/** Returns a newly stated usage, with the earlier model if it names none. */
-function updated(earlier: UsageInput | undefined, stated: UsageInput): UsageInput {
-  return { ...modelOf(earlier), ...sendable(stated) };
-}
-
-function checkAmount(name: string, amount: number, least = 0): void {
-  if (!Number.isSafeInteger(amount) || amount < least) {
-    throw new RangeError(`${name} is ${amount} (allowed: an integer from ${least}, in minor units)`);
+    return call.isFinal ? undefined : this.bills.get(id);
   }
 }

@@ -16,6 +16,8 @@ export class Link {
   calls: string[] = [];
   /** The calls that are rejected as if their order were archived. */
   gone?: RegExp;
+  /** The calls that are rejected as if the store's format were not raised. */
+  unraised?: RegExp;
   /** The calls that reach Coffer with a token that it does not know. */
   revoked?: RegExp;
   /** The calls that are refused as in a flood. */
@@ -47,6 +49,7 @@ export class Link {
   restore(): void {
     this.outage = undefined;
     this.gone = undefined;
+    this.unraised = undefined;
     this.revoked = undefined;
     this.overloaded = undefined;
   }
@@ -106,6 +109,10 @@ export class Link {
     }
     if (this.gone?.test(url)) {
       reject(outgoing, 400, "failed_precondition", { reason: "GONE" });
+      return;
+    }
+    if (this.unraised?.test(url)) {
+      reject(outgoing, 400, "failed_precondition", { reason: "UPGRADE_REQUIRED" });
       return;
     }
     if (this.overloaded?.test(url)) {

@@ -59,7 +59,8 @@ var meteredHistories = []creditHistory{
 	{"unheld", 1000, 970},      // the call has run in an outage, and the journal has its count of 30
 }
 
-// Each client continues the payments of both, and its own journal. A second process with the same journal changes nothing.
+// Each client continues the payments of both, and its own journal. The totals that need the newest format stay in that
+// journal until the raise. A further process with the first journal changes nothing.
 func TestReleasedCreditsContinue(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -73,7 +74,7 @@ func TestReleasedCreditsContinue(t *testing.T) {
 		t.Run(c.language, func(t *testing.T) {
 			t.Parallel()
 			release := filepath.Join(releasedCredits, "0.10.0")
-			st := storetest.OpenSaved(t, filepath.Join(release, "store.gz"))
+			st := storetest.LoadSaved(t, storetest.ReadSaved(t, filepath.Join(release, "store.gz")))
 			url := serveStore(t, st)
 
 			saved := func(h creditHistory) int64 { return h.saved }
@@ -81,13 +82,22 @@ func TestReleasedCreditsContinue(t *testing.T) {
 			wantCredits(t, url, meteredHistories, saved, c.language)
 			st.Audit()
 
-			for range 2 {
+			newProgram := func() string {
 				folder := t.TempDir()
 				if err := os.CopyFS(folder, os.DirFS(release)); err != nil {
 					t.Fatal(err)
 				}
-				source := strings.Replace(readFile(t, filepath.Join(releasedCredits, c.program)), "RELEASE", folder, 1)
-				contains(t, c.run(t, sampleFor(url, source)), "unsettled: 0\n")
+				return sampleFor(url, strings.Replace(readFile(t, filepath.Join(releasedCredits, c.program)), "RELEASE", folder, 1))
+			}
+
+			first := newProgram()
+			if out := c.run(t, first); strings.Contains(out, "unsettled: 0\n") {
+				t.Errorf("no total has waited for the raise:\n%s", out)
+			}
+			st.RaiseFormat()
+
+			for _, program := range []string{first, newProgram()} {
+				contains(t, c.run(t, program), "unsettled: 0\n")
 
 				final := func(h creditHistory) int64 { return h.final }
 				wantCredits(t, url, billedHistories, final, "python", "typescript")

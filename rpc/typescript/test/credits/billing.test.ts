@@ -170,6 +170,7 @@ test("a payment to a merged wallet reaches its successor", async () => {
 
 test("concurrent top-ups buy once, and stop at the daily ceiling", async () => {
   const team = await Team.create(dev, { alertBelowMinor: 100 });
+  await assert.rejects(team.spend(1), { reason: "INSUFFICIENT_BUDGET" });
   await Promise.all([1, 2, 3].map(() => team.billing.topUp(team.wallet)));
   assert.equal(await team.balance(), 500);
 

@@ -46,7 +46,6 @@ async function erase(member: string): Promise<void> {
 
 test("a gateway is killed during ten calls", async (t) => {
   const team = await teamWith(1000);
-  team.journal.close();
 
   const program = fileURLToPath(new URL("gateway.fixture.js", import.meta.url));
   const env = { ...process.env, COFFER_TOKEN: dev.operatorToken };
@@ -55,7 +54,6 @@ test("a gateway is killed during ten calls", async (t) => {
   t.after(() => gateway.kill());
   await Promise.race([once(gateway.stdout, "data"), exit]);
 
-  assert.throws(() => new Meter(team.operator, { unit: "CREDIT", journal: team.path }), /give each process its own journal/);
   gateway.kill("SIGKILL");
   await exit;
 
@@ -95,22 +93,10 @@ test("Coffer is killed during ten calls", async (t) => {
   });
   assert.equal(meter.unsettled().size, 10);
 
-  const realNow = Date.now;
-  t.mock.method(Date, "now", () => realNow() + 30_000);
   await meter.flush();
 
   assert.deepEqual(await team.amounts(), [1000, ...tenCalls]);
   assert.equal(meter.unsettled().size, 0);
-});
-
-test("ended calls make room for the next one", async () => {
-  const team = await teamWith(1100);
-  for (let i = 0; i < 10; i++) {
-    await team.meter.charge({ wallet: team.wallet, atMost: 620 }, (id) => team.meter.add(id, 40));
-  }
-  await team.meter.flush();
-
-  assert.deepEqual(await team.amounts(), [1100, ...tenCalls]);
 });
 
 test("a task keeps its hold across a restart, until its final cost", async () => {
@@ -146,7 +132,7 @@ test("a wallet without a policy pays a cost beyond the hold, with one hold and o
   const coffer = new Coffer({ baseUrl: await link.start(dev.baseUrl), token: dev.operatorToken, deadlineMs: 60_000 });
   t.after(() => link.stop());
 
-  const meter = new Meter(coffer, { unit: "CREDIT", journal: new MemoryJournal() });
+  const meter = new Meter(coffer, { unit: "CREDIT" });
   await meter.charge({ wallet: team.wallet, atMost: 100 }, (id) => {
     meter.add(id, 10);
     meter.setFinalCost(id, 5000, { model: "small", inputTokens: 1200 });
@@ -158,30 +144,16 @@ test("a wallet without a policy pays a cost beyond the hold, with one hold and o
   assert.deepEqual(await totals(team), [["small", 5000, 1200]]);
 });
 
-test("a cost beyond the debt cap is left to its case", async (t) => {
-  t.mock.method(console, "warn", () => {});
+test("a cost beyond the debt cap leaves the rest to its case", async () => {
   const team = await teamWith(100, { debtCapMinor: 0 });
   const jobId = await team.use(130);
   assert.equal(team.meter.unsettled().size, 0);
-
-  await dev.advance(1n);
-  assert.deepEqual((await team.cases()).map((open) => open.amountMinor), [130n]);
+  assert.deepEqual((await team.cases()).map((open) => open.amountMinor), [30n]);
 
   await team.buy();
   await team.operator.wallets.reclaim({ jobId });
   await team.state(jobId, 130);
   assert.equal(await team.balance(), 970);
-});
-
-test("a cost beyond over_commit is retried", async (t) => {
-  t.mock.method(console, "warn", () => {});
-  const team = await teamWith(1000, { overCommit: { percent: 10 } });
-  const id = await team.use(130);
-  assert.deepEqual([...team.meter.unsettled()], [[id, 130]]);
-
-  await team.operator.wallets.updateWallet({ wallet: team.wallet, idempotencyKey: id, overCommit: { percent: 30 } });
-  await team.meter.close();
-  assert.equal(await team.balance(), 870);
 });
 
 test("a difference follows a merge", async () => {
@@ -193,7 +165,7 @@ test("a difference follows a merge", async () => {
   assert.equal(await successor.balance(), 850);
 });
 
-test("calls are billed after an erasure, and keep their model", async () => {
+test("calls are billed after an erasure, for the model of their usage", async () => {
   const team = await teamWith(1000);
   const { meter, wallet } = team;
   await dev.coffer.limits.createLimit({ limit: { limit: "cap", currency: "CREDIT", max: 500n, by: ["team", "member"] } });
@@ -208,9 +180,9 @@ test("calls are billed after an erasure, and keep their model", async () => {
   await team.state(id, 100, { model: "small" });
   await erase("bob");
 
-  await team.state(id, 130);
+  await team.state(id, 130, { model: "small" });
   const last = (await team.rows()).at(-1);
-  assert.deepEqual([last?.amountMinor, last?.attributes.member], [-30, "unknown"]);
+  assert.deepEqual([last?.amountMinor, last?.attributes.member], [-130, undefined]);
 
   const { totals } = await team.operator.wallets.statement({ wallet, totalBy: "model" });
   assert.deepEqual(totals.map((total) => [total.value, total.spentMinor]), [["small", 160]]);
@@ -227,8 +199,7 @@ test("an invalid field of a usage stops no bill, and costs no other field", asyn
 });
 
 for (const cost of [90, 40, 10, 0]) {
-  test(`a call that has paid 40 is corrected to ${cost} once, and gets its tokens`, async (t) => {
-    const warn = t.mock.method(console, "warn", () => {});
+  test(`a call that has paid 40 is corrected to ${cost}, and then to 70, in one charge`, async () => {
     const team = await teamWith(1000);
     const other = new Meter(team.operator, { unit: "CREDIT", journal: new MemoryJournal() });
     const usage = { model: "small", inputTokens: 1200 };
@@ -242,15 +213,16 @@ for (const cost of [90, 40, 10, 0]) {
     other.setFinalCost(id, cost, usage);
     await Promise.all([team.state(id, cost, usage), other.flush()]);
     await team.state(id, cost, usage);
-    await team.state(id, 70);
-
     assert.deepEqual(await totals(team), [["small", cost, 1200]]);
-    assert.deepEqual(warn.mock.calls.map((call) => call.arguments[0]), [`charge ${id} is corrected to ${cost}, and is not corrected again to 70`]);
+
+    await team.state(id, 70, { ...usage, inputTokens: 900 });
+    assert.deepEqual(await totals(team), [["small", 70, 900]]);
+    assert.deepEqual((await team.rows()).slice(1).map((row) => row.jobId), [id]);
     assert.equal(team.meter.unsettled().size, 0);
   });
 }
 
-test("a refund that awaits approval is the one correction", async (t) => {
+test("a later cost replaces one that awaits approval", async (t) => {
   t.mock.method(console, "warn", () => {});
   const strict = await Dev.start({ faults: false }); // a policy applies to all wallets
   t.after(() => strict.stop());
@@ -264,9 +236,8 @@ test("a refund that awaits approval is the one correction", async (t) => {
   assert.deepEqual([...team.meter.unsettled()], [[id, 20]]);
 
   await team.state(id, 90);
-  const { approvals } = await strict.coffer.approvals.listApprovals({});
-  assert.deepEqual(approvals.map((request) => request.amountMinor), [30n]);
-  assert.equal(await team.balance(), 950);
+  assert.equal(team.meter.unsettled().size, 0);
+  assert.equal(await team.balance(), 910);
 });
 
 test("closing ends run, and bills a running call", async () => {

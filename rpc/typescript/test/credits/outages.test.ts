@@ -3,12 +3,12 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { after, mock, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 
-import { type Journal, Meter } from "@coffer-ledger/client";
+import type { Journal } from "@coffer-ledger/client";
 
 import { FileJournal } from "../../src/journal.js";
 import { Dev } from "../dev.js";
 import { Link } from "../link.js";
-import { Team } from "./team.fixture.js";
+import { kill, newMeter, Team } from "./team.fixture.js";
 
 const dev = await Dev.start({ faults: false });
 const link = new Link();
@@ -109,30 +109,31 @@ test("a task without a hold counts its maximum, and its final cost is billed aft
 
 test("an asynchronous journal gets the latest count", async () => {
   const [team, journal] = [await newTeam(), new RemoteJournal()];
-  team.meter = new Meter(team.coffer, { unit: "CREDIT", journal });
+  team.meter = newMeter(team.coffer, journal);
 
   await charge(team, 100, async (id) => {
     for (let i = 0; i < 40; i++) {
       team.meter.add(id, 1);
     }
     await team.meter.flush();
+    kill(team.meter);
   });
   assert.equal(journal.saves, 3);
 
-  await new Meter(team.coffer, { unit: "CREDIT", journal }).close();
+  await newMeter(team.coffer, journal).close();
   assert.equal(await team.balance(), 960);
   assert.deepEqual(journal.entries, {});
 });
 
 test("a final cost replaces a count that is still being loaded", async () => {
   const [team, journal] = [await newTeam(), new RemoteJournal()];
-  team.meter = new Meter(team.coffer, { unit: "CREDIT", journal });
+  team.meter = newMeter(team.coffer, journal);
 
   link.cut();
   const id = await charge(team, 100, (id) => id);
   link.restore();
 
-  team.meter = new Meter(team.coffer, { unit: "CREDIT", journal });
+  team.meter = newMeter(team.coffer, journal);
   await team.state(id, 30);
   assert.equal(await team.balance(), 970);
 });
@@ -140,7 +141,7 @@ test("a final cost replaces a count that is still being loaded", async () => {
 test("a journal that fails starts no call, and loses no bill", async () => {
   const [team, journal] = [await newTeam(), new RemoteJournal()];
   journal.isDown = true;
-  team.meter = new Meter(team.coffer, { unit: "CREDIT", journal });
+  team.meter = newMeter(team.coffer, journal);
   await assert.rejects(team.use(1), /the journal is down/);
 
   journal.isDown = false;
@@ -163,13 +164,44 @@ test("the file drops outdated lines, and survives an incomplete one", async () =
   for (let cost = 1; cost <= 10_001; cost++) {
     journal.save("a", JSON.stringify({ cost }));
   }
-  assert.throws(() => new FileJournal(path), /create one meter, and share it/);
-
-  journal.close();
   assert.equal(readFileSync(path, "utf8"), '\n["a",{"cost":10000}]\n["a",{"cost":10001}]');
 
   appendFileSync(path, '\n["a",{"co\n["b",{"cost":2}]');
   assert.deepEqual([...new FileJournal(path).load()], [["a", '{"cost":10001}'], ["b", '{"cost":2}']]);
+});
+
+test("a process opens the journal while another drains", async () => {
+  const team = await newTeam();
+  const old = team.meter;
+
+  for (const isKilled of [false, true]) {
+    await old.charge({ wallet: team.wallet, atMost: 400 }, async (id) => {
+      old.add(id, 10);
+      await newMeter(team.coffer, team.path).flush();
+      old.add(id, 390);
+      if (isKilled) {
+        kill(old);
+      }
+    });
+  }
+  assert.equal(await team.balance(), 590);
+
+  await newMeter(team.coffer, team.path).flush();
+  assert.equal(await team.balance(), 200);
+});
+
+test("an unsent bill makes room for the next call", async () => {
+  const team = await newTeam();
+  for (let i = 0; i < 5; i++) {
+    await team.meter.charge({ wallet: team.wallet, atMost: 620 }, (id) => {
+      team.meter.add(id, 40);
+      link.cut();
+    });
+    link.restore();
+  }
+
+  await team.meter.flush();
+  assert.equal(await team.balance(), 800);
 });
 
 test("another file is not overwritten", async () => {

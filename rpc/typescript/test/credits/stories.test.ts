@@ -85,10 +85,10 @@ function stepsOf(team: Team, link: Link, costs: Map<string, number>, wait: Step)
   };
 }
 
-/** Returns what each of the calls has paid, with its correction. */
+/** Returns what each of the calls has paid. */
 async function billedOf(team: Team, calls: Map<string, number>): Promise<Map<string, number>> {
   const rows = await team.rows();
-  const billed = (id: string) => rows.filter((row) => row.jobId.startsWith(id)).reduce((sum, row) => sum - row.amountMinor, 0);
+  const billed = (id: string) => rows.filter((row) => row.jobId === id).reduce((sum, row) => sum - row.amountMinor, 0);
   return new Map([...calls.keys()].map((id) => [id, billed(id)]));
 }
 
@@ -110,13 +110,7 @@ test("each call is billed once, and the books match the cash", async (t) => {
   t.after(() => Promise.all([link.stop(), dev.stop()]));
   t.mock.method(console, "warn", () => {});
 
-  const realNow = Date.now;
-  let waitedMs = 0;
-  Date.now = () => realNow() + waitedMs;
-  const wait = async (hours: number) => {
-    await dev.advance(BigInt(hours));
-    waitedMs += hours * 3_600_000;
-  };
+  const wait = (hours: number) => dev.advance(BigInt(hours));
 
   const { ledgerTime } = await dev.coffer.operator.getClock({});
   const periodStart = new Date(Number(ledgerTime!.seconds) * 1000).toISOString().slice(0, 10);
@@ -146,7 +140,7 @@ test("each call is billed once, and the books match the cash", async (t) => {
 
       const [billed, cases] = [await billedOf(team, costs), await team.cases()];
       for (const [id, cost] of costs) {
-        const hasCase = cases.some(({ orderId }) => orderId.startsWith(id));
+        const hasCase = cases.some(({ orderId }) => orderId === id);
         const paid = billed.get(id)!;
 
         assert.ok(paid === cost || (paid < cost && hasCase), `${id} has paid ${paid} of ${cost}`);

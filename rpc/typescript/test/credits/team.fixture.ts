@@ -4,16 +4,38 @@ import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { mock } from "node:test";
 
-import { Billing, CaseState, Coffer, Meter, type ProviderPayment as Payment, type TopUpProvider, type UsageInput, type WalletPolicyInput } from "@coffer-ledger/client";
+import { Billing, CaseState, Coffer, type Journal, Meter, type ProviderPayment as Payment, type TopUpProvider, type UsageInput, type WalletPolicyInput } from "@coffer-ledger/client";
 
-import { FileJournal } from "../../src/journal.js";
 import type { Dev } from "../dev.js";
 
 const folder = mkdtempSync(join(tmpdir(), "coffer-meter-"));
 process.once("exit", () => rmSync(folder, { recursive: true }));
 
 export const month = 35 * 86_400;
+
+/** A meter whose timer runs only in `tick`. */
+class SteppedMeter extends (Meter as new (...options: ConstructorParameters<typeof Meter>) => object) {
+  wake(): void {}
+}
+
+export function newMeter(coffer: Coffer, journal?: string | Journal): Meter {
+  return new SteppedMeter(coffer, { unit: "CREDIT", journal }) as unknown as Meter;
+}
+
+/** Runs a meter's timer once, at a later time. */
+export async function tick(meter: Meter, seconds: number): Promise<void> {
+  const realNow = performance.now.bind(performance);
+  const clock = mock.method(performance, "now", () => realNow() + seconds * 1000);
+  await (meter as unknown as { tick(): Promise<void> }).tick().finally(() => clock.mock.restore());
+}
+
+/** Ends a meter as the death of its process would. A request that is under way may still arrive. */
+export function kill(meter: Meter): void {
+  Object.assign(meter, { closing: Promise.resolve() });
+  Object.assign((meter as unknown as { bills: object }).bills, { journal: undefined, bills: new Map() });
+}
 
 export class Team implements TopUpProvider {
   readonly wallet = randomUUID();
@@ -23,7 +45,6 @@ export class Team implements TopUpProvider {
   /** Its calls bypass the link of `coffer`. */
   readonly operator: Coffer;
   readonly billing: Billing;
-  journal = new FileJournal(this.path);
   meter: Meter;
 
   /** The client of the meter and the billing. */
@@ -33,7 +54,7 @@ export class Team implements TopUpProvider {
     this.operator = new Coffer({ baseUrl: dev.baseUrl, token: dev.operatorToken, deadlineMs: 120_000 });
     this.coffer = new Coffer({ baseUrl, token: dev.operatorToken, maxAttempts: 1, attemptTimeoutMs: 60_000, deadlineMs: 60_000 });
     this.billing = new Billing(this.coffer, this, { unit: "CREDIT" });
-    this.meter = new Meter(this.coffer, { unit: "CREDIT", journal: this.journal });
+    this.meter = newMeter(this.coffer, this.path);
   }
 
   static async create(dev: Dev, policy: WalletPolicyInput = {}, baseUrl = dev.baseUrl): Promise<Team> {
@@ -62,12 +83,10 @@ export class Team implements TopUpProvider {
 
   /** Runs a call with a count, tries to settle it, and returns its ID. */
   async use(cost: number, atMost = 100): Promise<string> {
-    const id = await this.meter.charge({ wallet: this.wallet, atMost }, (id) => {
+    return this.meter.charge({ wallet: this.wallet, atMost }, (id) => {
       this.meter.add(id, cost);
       return id;
     });
-    await this.meter.flush();
-    return id;
   }
 
   async state(id: string, cost: number, usage?: UsageInput): Promise<void> {
@@ -81,9 +100,8 @@ export class Team implements TopUpProvider {
 
   /** Replaces the meter as after the death of its process, without a last flush. */
   restart(): void {
-    this.journal.close();
-    this.journal = new FileJournal(this.path);
-    this.meter = new Meter(this.coffer, { unit: "CREDIT", journal: this.journal });
+    kill(this.meter);
+    this.meter = newMeter(this.coffer, this.path);
   }
 
   async balance(): Promise<number> {
