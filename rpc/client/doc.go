@@ -1,6 +1,6 @@
 // Package client is the Go client for Coffer. It is public API, intended for applications. [Client] calls all of
-// Coffer's services, [Orders] has the calls of a checkout, and [Worker] processes the tasks of a queue. [Pages]
-// iterates over the pages of a list or a statement.
+// Coffer's services, [Orders] has the calls of a checkout, [Meter] bills calls to wallets, and [Worker] processes the
+// tasks of a queue. [Pages] iterates over the pages of a list or a statement.
 //
 // # Retries
 //
