@@ -47,6 +47,10 @@ func TestMain(m *testing.M) {
 	if spec := os.Getenv(loadEnv); spec != "" {
 		os.Exit(attack(spec))
 	}
+	if url := os.Getenv(meterWorkerEnv); url != "" {
+		serveMeterCommands(url)
+		return
+	}
 	if os.Getenv(childEnv) != "" {
 		_ = os.Unsetenv(childEnv)
 		os.Exit(app.Main("", ""))

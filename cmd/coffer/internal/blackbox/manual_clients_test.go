@@ -74,15 +74,21 @@ func runPython(t *testing.T, source string) string {
 // runTypeScript checks the types of a program, because the client ignores unknown fields, and then runs it.
 func runTypeScript(t *testing.T, source string) string {
 	t.Helper()
+	return foreign(t, "TypeScript", "sh", "-c", `cd typescript && node "$0"`, compileTypeScript(t, source))
+}
+
+// compileTypeScript returns the path of the program's JavaScript.
+func compileTypeScript(t *testing.T, source string) string {
+	t.Helper()
 	const script = `cd typescript && mkdir -p "$0/node_modules/@coffer-ledger" &&
 		ln -s "$PWD" "$0/node_modules/@coffer-ledger/client" &&
-		node_modules/.bin/tsc --strict --skipLibCheck --module nodenext --lib es2022 --types node "$0/page.mts" &&
-		node "$0/page.mjs"`
+		node_modules/.bin/tsc --strict --skipLibCheck --module nodenext --lib es2022 --types node "$0/page.mts"`
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "page.mts"), []byte(source), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return foreign(t, "TypeScript", "sh", "-c", script, dir)
+	foreign(t, "TypeScript", "sh", "-c", script, dir)
+	return filepath.Join(dir, "page.mjs")
 }
 
 // Each client bills a debt of 5,000 credits with an overage grant, at a cent each.

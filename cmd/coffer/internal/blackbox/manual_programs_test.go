@@ -55,6 +55,7 @@ var manualPrograms = []manualProgram{
 	{"docs/integrate.md", "python", runPython, nil},
 	{"docs/integrate.md", "ts", runTypeScript, nil},
 	{"docs/recipes/checkout-go.md", "go", runGo, nil},
+	{"docs/recipes/model-calls.md", "go", runGo, nil},
 	{"docs/recipes/model-calls.md", "python", runAsyncPython, nil},
 	{"docs/recipes/selling-credits.md", "python", runPythonApart, nil},
 
@@ -117,7 +118,7 @@ func TestPythonMeter(t *testing.T) {
 
 	// The stories advance the clock by years, which is slow on a server that has the tenants of the other tests.
 	for _, modules := range [][]string{
-		{"test_meter", "test_meter_faults", "test_meter_holds", "test_meter_journals", "test_meter_recipe", "test_meter_usage"},
+		{"test_meter", "test_meter_faults", "test_meter_holds", "test_meter_journals", "test_meter_recipe", "test_meter_totals", "test_meter_usage"},
 		{"test_stories"},
 	} {
 		s := dev(t, io.Discard, "--temp", "--tokens", tokens)
