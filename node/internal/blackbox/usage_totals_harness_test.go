@@ -153,6 +153,14 @@ func (w *largeTeam) sumPages(q usageQuery, read func(db.Page) (*views.Statement,
 			a.tokens[t.Date+t.Value] = a.tokens[t.Date+t.Value].Plus(t.Tokens)
 		}
 	}
+
+	// A charge may be cancelled on a later page, and then has no row.
+	for key, sum := range a.totals {
+		if sum == [2]int64{} && a.tokens[key] == (ledger.Tokens{}) {
+			delete(a.totals, key)
+			delete(a.tokens, key)
+		}
+	}
 	return a
 }
 

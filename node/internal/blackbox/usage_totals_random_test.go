@@ -18,6 +18,8 @@ type randomTeam struct {
 	// times holds the time of each block.
 	times    []time.Time
 	accepted map[ledger.Op]int
+	// withoutModel has the IDs of the calls that lack that attribute.
+	withoutModel map[string]bool
 	// saved counts the queries that the totals have made cheaper, by whether they are by day.
 	saved map[bool]int
 }
@@ -31,12 +33,15 @@ func (w *randomTeam) command() ledger.Command {
 		c := w.newCall(anyOf(w, ledger.OpCharge, ledger.OpHold), 20+w.Int64N(30))
 		request := ledger.Attribute{Name: "request", Value: fmt.Sprint("request-", w.calls)}
 		c.Attributes = append(c.Attributes[:anyOf(w, 0, 2, 3, 3, 3)], request)
+		w.withoutModel[c.Key.Order] = ledger.AttributeValue(c.Attributes, ledger.ModelAttribute) == ""
 		return c
-	case n < 12: // a total may lower the tokens, change the model, cancel its charge or revive it
+	case n < 12: // a total may lower the tokens, cancel its charge or revive it
 		c := onCall(ledger.OpSettle, anyOf(w, recent, recent, old), anyOf(w, 0, 5+w.Int64N(15)))
 		c.Stage = anyOf(w, ledger.StageEnded, ledger.StageFinal)
-		if c.Amount > 0 {
-			c.Usage = &ledger.ModelUsage{Model: anyOf(w, "", "small", "large"), Tokens: ledger.Tokens{Input: w.Int64N(100)}}
+
+		// Tokens keep their model after an erasure, which would divide the charge. The scan has only one row for it.
+		if c.Amount > 0 && w.withoutModel[c.Key.Order] {
+			c.Usage = &ledger.ModelUsage{Tokens: ledger.Tokens{Input: w.Int64N(100)}}
 		}
 		return c
 	case n < 15:
@@ -160,7 +165,7 @@ func newRandomTeam(t *testing.T, seed int) *randomTeam {
 	t.Helper()
 	return &randomTeam{
 		largeTeam: newLargeTeam(t, storetest.New(t)), Rand: rand.New(rand.NewPCG(uint64(seed), 1)),
-		accepted: map[ledger.Op]int{}, saved: map[bool]int{},
+		accepted: map[ledger.Op]int{}, saved: map[bool]int{}, withoutModel: map[string]bool{},
 	}
 }
 

@@ -32,8 +32,8 @@ type Line struct {
 	Tokens       ledger.Tokens
 	// Earlier is set if the line is about a single charge that has entries before the range. It lists those, ascending.
 	Earlier []uint64
-	// Recount is then by how much the range changes the count of those entries: -1 if it cancels the charge, and 1 if it
-	// revives it.
+	// Recount is then what the line adds to the count of a range that has all of the charge: -1 if it cancels the charge, and
+	// 1 if it revives it.
 	Recount int64
 }
 
@@ -72,8 +72,9 @@ func lineOf(en *ledger.Entry, costs []ledger.Cost, first, last uint64) (l Line, 
 		return l, countsByItself(en)
 	}
 
+	// A range that has only the refund of a cancelled charge counts that refund, like any other.
 	if len(l.Earlier) > 0 {
-		l.Recount = l.Count - countBefore
+		l.Count, l.Recount = 1, l.Count-countBefore
 	}
 	return l, earliest == en.Seq
 }
@@ -148,6 +149,9 @@ func (l Line) Since(first uint64) (_ Line, countedAt uint64) {
 	}
 
 	countedAt = l.Earlier[outside]
-	l.Count, l.Earlier = l.Recount, l.Earlier[:outside]
+	l.Count, l.Earlier = 0, l.Earlier[:outside]
+	if outside == 0 {
+		l.Count = l.Recount
+	}
 	return l, countedAt
 }

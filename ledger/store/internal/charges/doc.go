@@ -18,7 +18,8 @@
 // one charge of 30. The second leaf has a [Line] of -10 that names entry 7. A period with both entries counts one charge
 // of 20, and a period that begins between them counts one of -10, as the statement does.
 //
-// A charge's total may lower its tokens too, and a total of 0 takes the charge out of the count.
+// A charge's total may lower its tokens too, and a total of 0 takes the charge out of the count of any period
+// that has all of its entries.
 //
 // In the column of the attribute "model", each model of a charge counts like a charge of its own; see
 // [ledger.Attempt.Costs].
