@@ -57,7 +57,6 @@ var solos = map[string]func(*solo){
 	"work beyond a balance":  settleBeyondBalance,
 	"renewed subscriptions":  renewAndRefund,
 	"billed overage":         payOverage,
-	"work billed by totals":  billByTotals,
 	"work left unpaid":       settleUnpaidWork,
 	"work after a void":      succeedAfterVoid,
 	"wallets moved in":       moveIn,
@@ -91,6 +90,7 @@ var solos = map[string]func(*solo){
 	"zero or absent fields":  leaveOutFields,
 	"zigzagging states":      watchStates,
 	"zigzagging terms":       sellOutOffers,
+	"zigzagging totals":      billByTotals,
 }
 
 // startSolos deals the stories out to the seeds in turn, so that any defaultSeeds consecutive seeds play them all. The
