@@ -26,7 +26,7 @@ var rolePurposes = map[string]string{
 		"It pauses, revokes and freezes only gift cards and wallets, and sees no whole codes.",
 	"finance":  "Reads reports and exports, handles statements and cases, and proposes repairs. It sees no whole codes.",
 	"resender": "A service that resends lost calls after a restore. It may mark the calls of its other roles as resent, and permits none of its own.",
-	"gateway":  "A service that meters usage. It holds, settles and charges credits, and reads a wallet by its name. It cannot grant credits, list or export.",
+	"gateway":  "A service that meters usage. It holds, settles and charges credits, and reads a wallet by its name. It cannot grant credits, list or export, and its totals lower only charges of the last seven days.",
 	"limiter":  "An application that gives members or keys their own caps. It reads limits and sets their exceptions, and changes nothing else.",
 }
 
