@@ -1315,7 +1315,8 @@
                 "time": "2030-01-01T12:00:00Z",
                 "bucket": 0,
                 "entry_seq": "3",
-                "expired_minor": "0"
+                "expired_minor": "0",
+                "unpaid_minor": "0"
               }
             }
         - text: The wallet has too few credits.
@@ -1361,7 +1362,8 @@
                 "time": "2030-01-01T12:00:00Z",
                 "bucket": 0,
                 "entry_seq": "4",
-                "expired_minor": "0"
+                "expired_minor": "0",
+                "unpaid_minor": "0"
               }
             }
         - text: A retry states another cost.
@@ -1401,7 +1403,8 @@
                 "time": "2030-01-01T12:00:00Z",
                 "bucket": 0,
                 "entry_seq": "6",
-                "expired_minor": "0"
+                "expired_minor": "0",
+                "unpaid_minor": "0"
               }
             }
         - text: The charge is already settled.
@@ -1443,7 +1446,8 @@
                 "time": "2030-01-01T12:00:00Z",
                 "bucket": 0,
                 "entry_seq": "7",
-                "expired_minor": "0"
+                "expired_minor": "0",
+                "unpaid_minor": "0"
               }
             }
         - text: The refund is more than the rest of the charge.
