@@ -62,12 +62,22 @@ func (t ChargeTotal) exceeds(other ChargeTotal) bool {
 	return cmp.Or(slices.Compare(counts(t), counts(other)), cmp.Compare(t.Usage.Model, other.Usage.Model)) > 0
 }
 
-// repeats reports whether t says the same as an earlier total. It need not name the model, which may have come from an
-// attribute that is erased since.
-func (t ChargeTotal) repeats(earlier ChargeTotal) bool {
-	t.Usage.Model = cmp.Or(t.Usage.Model, earlier.Usage.Model)
-	return t == earlier
+// repeats reports whether t says nothing but what an earlier total has said.
+func (t ChargeTotal) repeats(earlier ChargeTotal) bool { return t.completedBy(earlier) == earlier }
+
+// completedBy returns t with the usage that it leaves out and that another total has.
+//
+// A call has counted 120 with 60 tokens, and a webhook states only its cost of 700. The charge keeps its 60 tokens. A total
+// of 0 reports a failure, so it takes none.
+func (t ChargeTotal) completedBy(other ChargeTotal) ChargeTotal {
+	t.Usage.Model = cmp.Or(t.Usage.Model, other.Usage.Model)
+	if t.lacksTokens() {
+		t.Usage.Tokens = other.Usage.Tokens
+	}
+	return t
 }
+
+func (t ChargeTotal) lacksTokens() bool { return t.Amount > 0 && t.Usage.Tokens == Tokens{} }
 
 func lastTotal(totals []ChargeTotal) ChargeTotal {
 	if len(totals) == 0 {

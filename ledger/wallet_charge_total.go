@@ -40,7 +40,7 @@ func settleTotal(v *View, c *Command, a *Attempt) Decision {
 	}
 
 	// A first total that cannot be billed at all, as from a revoked gift card, is recorded like a rejected settlement.
-	d := replaceTotal(v, c, a, t)
+	d := replaceTotal(v, c, a, t.completedBy(lastTotal(a.totals())))
 	if len(a.totals()) == 0 && !a.Paid() {
 		return recordUnpaid(v, c, a, d)
 	}
@@ -68,13 +68,20 @@ func replaceTotal(v *View, c *Command, a *Attempt, t ChargeTotal) Decision {
 	return applyTotal(v, c, a, t, difference)
 }
 
-// repeatTotal answers a total that changes nothing. If it is the one that stands, it collects what fits of the unpaid rest.
+// repeatTotal answers a total that does not replace the standing one. If it repeats that total, it collects what fits of the
+// unpaid rest. If it is a late count, it brings the tokens that the total lacks.
 func repeatTotal(v *View, c *Command, a *Attempt, t ChargeTotal) Decision {
 	standing, owed := lastTotal(a.totals()), a.Owed()
 
 	collects := t.repeats(standing) && owed > 0 && v.fitting(c, a, owed) > 0
 	if collects {
 		return applyTotal(v, c, a, standing, owed)
+	}
+
+	completed := standing.completedBy(t)
+	bringsTokens := t.Stage == StageEnded && standing.lacksTokens() && !completed.lacksTokens()
+	if bringsTokens {
+		return applyTotal(v, c, a, completed, owed)
 	}
 	return replayTotal(v, c, a)
 }

@@ -153,17 +153,17 @@ class ChangedWallets(UsageCase):
         await self.state(settled, 90)
         await self.assert_balance(760)
 
-    async def test_calls_are_billed_after_an_erasure_for_the_model_of_their_usage(self):
+    async def test_calls_are_billed_after_an_erasure_and_keep_their_model(self):
         await self.coffer.limits.create_limit(limit={"limit": "cap", "currency": "CREDIT", "max": 500, "by": ["team", "member"]})
         await self.coffer.credits.update_wallet(wallet=self.wallet, idempotency_key=self.wallet, limits={"names": ["cap"]})
         corrected, with_case = await self.call_of_ann(10), await self.call_of_ann(10)
-        await self.state(with_case, 200, {"model": "small"})
+        await self.state(with_case, 200)
 
         await self.erase()
         await self.grant(1000)
-        await self.state(corrected, 90, {"model": "small"})
+        await self.state(corrected, 90)
         await self.coffer.credits.reclaim(job_id=with_case)
-        await self.state(with_case, 200, {"model": "small"})
+        await self.state(with_case, 200)
 
         await self.assert_balance(810)
         self.assertEqual([(total["value"], total["spent_minor"]) for total in await self.totals()], [("small", 290)])

@@ -10215,7 +10215,7 @@ components:
         usage:
           allOf:
             - $ref: '#/components/schemas/ModelUsage'
-          description: The model and its tokens, for statements and exports. With a stage, it replaces the usage of earlier totals, so state all of it each time. Without one, the usage of the first request stands, and a job's tokens add up over its settlements, each of which counts for its own model.
+          description: The model and its tokens, for statements and exports. With a stage, it replaces the usage of earlier totals, but a cost without tokens keeps theirs. Without a stage, the usage of the first request stands, and a job's tokens add up over its settlements, each of which counts for its own model.
         wallet:
           description: Optional. Saves the server a lookup. Must match the job's wallet. A total may name a wallet that was merged into it.
           maxLength: 257

@@ -21,6 +21,8 @@ type Count struct {
 
 func (t Count) isEmpty() bool { return t.Amount == 0 && t.Usage.Tokens == 0 }
 
+func (t Count) lacksTokens() bool { return t.Amount > 0 && t.Usage.Tokens == 0 }
+
 // hear notes a total. A repeat keeps its first place.
 func (c *Charge) hear(t Count) {
 	if !slices.Contains(c.Heard, t) {
@@ -56,7 +58,11 @@ func (s *State) total(e Event) bool {
 	}
 
 	c.hear(t)
-	if c.standing() == t {
+	bringsTokens := t.Stage == Ended && t.Usage.Tokens > 0 && c.standing().lacksTokens() && c.Usage.Tokens == 0
+	if bringsTokens {
+		c.Usage = t.Usage
+	}
+	if c.standing() == t || bringsTokens {
 		s.billTotal(e.Charge)
 	}
 	return true
@@ -88,7 +94,10 @@ func (s *State) billTotal(charge int) {
 	c := &s.Charges[charge]
 	t, wasHeld := c.standing(), c.Phase == Held
 	missing := max(0, t.Amount-c.Goodwill) - len(c.Units)
-	c.Phase, c.Usage, c.HasTotal, c.Rest = Delivered, t.Usage, true, 0
+	c.Phase, c.HasTotal, c.Rest = Delivered, true, 0
+	if !t.lacksTokens() {
+		c.Usage = t.Usage
+	}
 
 	if missing <= 0 {
 		returned := s.giveBack(c, -missing, false)

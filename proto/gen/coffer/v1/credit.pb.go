@@ -5361,8 +5361,8 @@ type SettleRequest struct {
 	// Distinguishes multiple settlements of one job. Settlements without an id share one idempotency key: the same values
 	// are a replay, and different values are a conflict.
 	OperationId string `protobuf:"bytes,6,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
-	// The model and its tokens, for statements and exports. With a stage, it replaces the usage of earlier totals, so state
-	// all of it each time. Without one, the usage of the first request stands, and a job's tokens add up over its
+	// The model and its tokens, for statements and exports. With a stage, it replaces the usage of earlier totals, but a cost
+	// without tokens keeps theirs. Without a stage, the usage of the first request stands, and a job's tokens add up over its
 	// settlements, each of which counts for its own model.
 	Usage *ModelUsage `protobuf:"bytes,7,opt,name=usage,proto3" json:"usage,omitempty"`
 	// If set, amount_minor and usage are the charge's totals so far. Totals may be repeated, and may arrive in any order.

@@ -1707,8 +1707,8 @@ class CreditService(Service):
         key: the same values are a replay, and different values are a conflict.
 
         usage: The model and its tokens, for statements and exports. With a stage, it replaces the usage of earlier
-        totals, so state all of it each time. Without one, the usage of the first request stands, and a job's tokens
-        add up over its settlements, each of which counts for its own model.
+        totals, but a cost without tokens keeps theirs. Without a stage, the usage of the first request stands, and
+        a job's tokens add up over its settlements, each of which counts for its own model.
 
         stage: If set, amount_minor and usage are the charge's totals so far. Totals may be repeated, and may arrive
         in any order. They exclude partial and operation_id.

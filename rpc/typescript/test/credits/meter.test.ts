@@ -165,7 +165,7 @@ test("a difference follows a merge", async () => {
   assert.equal(await successor.balance(), 850);
 });
 
-test("calls are billed after an erasure, for the model of their usage", async () => {
+test("calls are billed after an erasure, and keep their model", async () => {
   const team = await teamWith(1000);
   const { meter, wallet } = team;
   await dev.coffer.limits.createLimit({ limit: { limit: "cap", currency: "CREDIT", max: 500n, by: ["team", "member"] } });
@@ -180,7 +180,7 @@ test("calls are billed after an erasure, for the model of their usage", async ()
   await team.state(id, 100, { model: "small" });
   await erase("bob");
 
-  await team.state(id, 130, { model: "small" });
+  await team.state(id, 130);
   const last = (await team.rows()).at(-1);
   assert.deepEqual([last?.amountMinor, last?.attributes.member], [-130, undefined]);
 

@@ -3007,8 +3007,8 @@ export type SettleRequest = Message<"coffer.v1.SettleRequest"> & {
   operationId: string;
 
   /**
-   * The model and its tokens, for statements and exports. With a stage, it replaces the usage of earlier totals, so state
-   * all of it each time. Without one, the usage of the first request stands, and a job's tokens add up over its
+   * The model and its tokens, for statements and exports. With a stage, it replaces the usage of earlier totals, but a cost
+   * without tokens keeps theirs. Without a stage, the usage of the first request stands, and a job's tokens add up over its
    * settlements, each of which counts for its own model.
    *
    * @generated from field: coffer.v1.ModelUsage usage = 7;
