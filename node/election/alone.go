@@ -8,7 +8,7 @@ import (
 
 // standbyMessage is logged when a node without peers loses leadership.
 const standbyMessage = "another process using this store is the leader, and this node waits to take over; cluster.peers is not set here: " +
-	"if both are nodes of one cluster, set it to the same value on each"
+	"that suits two nodes, but with three or more, set it to the same value on each"
 
 // Alone is the elector of a node without peers. It claims the store's next term at startup, which fences any earlier
 // process on the same store. The fenced process, if alive, waits and takes over when the leader's heartbeats stop.
