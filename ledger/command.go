@@ -216,7 +216,7 @@ type Result struct {
 	// Skipped is set by Reserve under the SKIP_BENEFIT policy if the store was unavailable. Nothing was reserved, and
 	// the caller should continue without the benefit.
 	Skipped bool
-	// Warning, if not nil, says why the command's usage was not recorded as it was stated.
+	// Warning, if not nil, says why the command's usage or total was not recorded as it was stated.
 	Warning *string
 	// Refusal is the recorded rejection of Resolve's target command, if there is one.
 	Refusal *Rejection

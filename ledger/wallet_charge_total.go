@@ -65,7 +65,13 @@ func replaceTotal(v *View, c *Command, a *Attempt, t ChargeTotal) Decision {
 			Instead: "send the total with the role service, or refund the difference (coffer charge refund)",
 		})
 	}
-	return applyTotal(v, c, a, t, difference)
+
+	d := applyTotal(v, c, a, t, difference)
+	if t.Amount < v.Correction.billed() {
+		other := Excerpt(c.Key.Correction().Order)
+		d.Result.Warning = new(fmt.Sprintf("charge %s has billed more than this total; refund the difference from that charge", other))
+	}
+	return d
 }
 
 // repeatTotal answers a total that does not replace the standing one. If it repeats that total, it collects what fits of the

@@ -76,10 +76,26 @@ func (a *audit) hasReceipt(r kv.Reader, c *ledger.Command) (bool, error) {
 	if err != nil {
 		return true, nil //nolint:nilerr // other checks report unreadable rows
 	}
+	if res.Archive != 0 {
+		return true, nil
+	}
+	if c.Stage != 0 {
+		return hasTotal(res, c), nil
+	}
+
 	attempt := res.Attempt(c.Attempt)
-	return res.Archive != 0 || attempt != nil && slices.ContainsFunc(attempt.Receipts, func(rc ledger.Receipt) bool {
+	return attempt != nil && slices.ContainsFunc(attempt.Receipts, func(rc ledger.Receipt) bool {
 		return rc.Op == c.Op && rc.ID == c.ID && !rc.Void && rc.Rejection == ""
 	}), nil
+}
+
+// hasTotal implements hasReceipt for a total. Its receipt is that of a step, such as a refund, and it may have yielded to
+// another total.
+func hasTotal(res *ledger.Reservation, c *ledger.Command) bool {
+	return slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool {
+		standing := a.StandingTotal()
+		return standing != nil && standing.Stage >= c.Stage
+	})
 }
 
 // hasRefund implements hasReceipt for a RefundOrder, its undo or a repair, which the order's history records until all benefits
