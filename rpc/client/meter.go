@@ -6,7 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"log"
+	"log" //nolint:depguard // applications import this package, and need not use zerolog
 	"sync"
 	"sync/atomic"
 	"time"

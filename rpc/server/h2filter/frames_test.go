@@ -78,7 +78,7 @@ func meaningOf(t *rapid.T, frames []byte) (meaning []string) {
 		case *http2.MetaHeadersFrame:
 			meaning = append(meaning, fmt.Sprint(frame.StreamID, frame.StreamEnded(), frame.Fields))
 		case *http2.DataFrame:
-			meaning = append(meaning, fmt.Sprint(frame.StreamID, frame.StreamEnded(), frame.Data()))
+			meaning = append(meaning, fmt.Sprint(frame.StreamID, frame.StreamEnded(), string(frame.Data())))
 		default:
 			if err != io.EOF { //nolint:errorlint // a wrapped EOF would be a truncated frame
 				t.Fatalf("frame %v, error %v", frame, err)
