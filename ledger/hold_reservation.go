@@ -96,17 +96,17 @@ type Reservation struct {
 	Key OrderKey
 	// EventSeq is the number of entries of this reservation so far.
 	EventSeq uint32
-	// Archive is the number of the archive file that holds the row, or 0. An archived row is a stub without attempts.
-	Archive uint64
 	// OrderStays is set in a stub whose order was first paid without a benefit. That order's row is never archived.
 	OrderStays bool
+	// Amended marks a benefit of an order that a command on it alone has changed before store format 11. The order's next
+	// step on the row clears it. It is set only together with InCart.
+	Amended bool
 	// InCart is set once a command on the whole order has used the row. Fence is a fencing token that is nonzero while
 	// such a command is pending; only steps with the same token may change the row. See package ledger/order.
 	InCart bool
 	Fence  uint64
-	// Amended marks a benefit of an order that a command on it alone has changed before store format 11. The order's next
-	// step on the row clears it. It is set only together with InCart.
-	Amended  bool
+	// Archive is the number of the archive file that holds the row, or 0. An archived row is a stub without attempts.
+	Archive  uint64
 	Attempts []Attempt
 	// InlineOrder is the encoded row of the whole order, if this row carries it. Only the store uses it.
 	InlineOrder string

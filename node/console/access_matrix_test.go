@@ -117,7 +117,7 @@ var pageCalls = map[string][2]string{
 	"order":     {"LedgerService/ExplainOrder", "id=o-1"},
 	"wallets":   {"CreditService/ListWallets"},
 	"cards":     {"CouponService/FindGiftCards"},
-	"wallet":    {"CreditService/GetWallet", "id=acme"},
+	"wallet":    {"CreditService/Statement", "id=acme"},
 	"payments":  {"PaymentService/ListPayments"},
 	"payment":   {"PaymentService/GetPayment", "id=p-2"},
 	"cases":     {"CaseService/ListCases"},

@@ -187,6 +187,7 @@ func (p *planter) plantOrders() {
 	p.call("CreditService/Charge", `"job_id":"a-4",`+credit)
 	p.call("CreditService/Hold", `"job_id":"a-5","ttl":"60s",`+credit)
 	p.call("CreditService/ReleaseHold", `"job_id":"a-5"`)
+	p.call("CreditService/Settle", `"job_id":"a-6","stage":"CHARGE_STAGE_ENDED",`+credit)
 	p.call("LimitService/UpdateLimit", `"limit":"once","exceptions":[{"max":9,"attributes":{"customer":"$ana"}}]`)
 }
 

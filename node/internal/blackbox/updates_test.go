@@ -112,7 +112,7 @@ func TestChangesKeepWhatTheyDoNotName(t *testing.T) {
 			}
 			return leaves(map[string]any{}, "", answer)
 		}
-		derived := regexp.MustCompile(`version$|(coupon|batch)\.state$|coupon\.expire_time$|spendable_minor$|availability$|\.buckets\.`)
+		derived := regexp.MustCompile(`version$|(coupon|batch)\.state$|coupon\.expire_time$|spendable_minor$|top_up_due$|availability$|\.buckets\.`)
 		unchecked := maps.Clone(all)
 		for _, u := range updates {
 			delete(unchecked, u.update)

@@ -67,7 +67,8 @@ func followReleasedPage(t *testing.T, listed *breaks.List, path, page string) {
 	})
 
 	for _, p := range manualPrograms {
-		if p.path != path || listed.Allow(path+" "+p.fence) {
+		isOnPage := p.path == path && len(codeBlocks(page, p.fence)) > 0 // a page may have gained a language since
+		if !isOnPage || listed.Allow(path+" "+p.fence) {
 			continue
 		}
 		t.Run(path+"/"+p.fence, func(t *testing.T) {

@@ -68,7 +68,7 @@ type newRow struct {
 
 // rowsPerAllocation is the number of rows that add allocates at once. It is low enough for the allocation to fit in one
 // of the Go allocator's small size classes.
-const rowsPerAllocation = 64
+const rowsPerAllocation = 48
 
 // Prefetch issues the reads of each command's reservation, receipt or order. It must be called once, before Load.
 func (s *Rows) Prefetch(cmds []*ledger.Command) {
