@@ -252,6 +252,17 @@ components:
         - BUDGET_STATE_FROZEN
         - BUDGET_STATE_CLOSED
       type: string
+    CampaignRemark:
+      additionalProperties: true
+      description: CampaignRemark says why an automatic campaign has given a cart nothing, or why it could not pay what it would give.
+      properties:
+        campaign:
+          description: Empty for a draft that replaces no campaign.
+          type: string
+        message:
+          description: An English sentence for staff, such as "FRIDAY has not started."
+          type: string
+      type: object
     CartBenefit:
       additionalProperties: true
       description: CartBenefit is one benefit that an order should hold.
@@ -1481,6 +1492,8 @@ components:
         use_wallet:
           description: If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It has no effect for a guest.
           type: boolean
+        what_if:
+          $ref: '#/components/schemas/WhatIf'
       required:
         - currency
       type: object
@@ -1531,6 +1544,11 @@ components:
         region:
           description: Set if the order belongs to this other region. Send the call there.
           type: string
+        remarks:
+          description: With what_if, a remark for each automatic campaign that did not apply or cannot pay.
+          items:
+            $ref: '#/components/schemas/CampaignRemark'
+          type: array
         revision:
           description: The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers. PriceCart returns none.
           example: "42"
@@ -3177,6 +3195,21 @@ components:
         settle_into_debt:
           description: Whether a settlement above its hold may take the balance down to the debt cap, while new work stays within overdraft_minor. A late settlement may then exceed its hold too. Defaults to true.
           type: boolean
+      type: object
+    WhatIf:
+      description: WhatIf is the circumstances in which staff try a cart.
+      properties:
+        campaign:
+          description: The campaign whose discount the draft replaces, if any.
+          maxLength: 257
+          type: string
+        draft:
+          $ref: '#/components/schemas/Discount'
+        time:
+          description: A time in the future. Defaults to now.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
       type: object
   securitySchemes:
     token:

@@ -244,6 +244,12 @@ components:
         id:
           description: The command's refund id, operation id or idempotency key. For limits, channels and payments, the limit name, channel name or payment id.
           type: string
+        new_offer:
+          description: The offer once the request is approved. Empty unless the request changes it.
+          type: string
+        offer:
+          description: For a request about a campaign or a code, the offer as an English sentence, as it is now. Empty if there is none.
+          type: string
         operation:
           description: The requested operation. Unspecified for a policy change, which sets policy instead.
           enum:
@@ -1011,6 +1017,16 @@ components:
             - RISK_CLASS_UNSPECIFIED
             - RISK_CLASS_DEFAULT
             - RISK_CLASS_STRICT
+          type: string
+      type: object
+    CampaignRemark:
+      description: CampaignRemark says why an automatic campaign has given a cart nothing, or why it could not pay what it would give.
+      properties:
+        campaign:
+          description: Empty for a draft that replaces no campaign.
+          type: string
+        message:
+          description: An English sentence for staff, such as "FRIDAY has not started."
           type: string
       type: object
     CampaignTerms:
@@ -2502,6 +2518,24 @@ components:
           type: boolean
         wallet:
           $ref: '#/components/schemas/Wallet'
+      type: object
+    CreditReversal:
+      description: CreditReversal is money that has gone back to the payer, or that has returned to you since.
+      properties:
+        amount_minor:
+          description: The money, including tax and without fees. It is negative for a dispute that you have won, or a refund that has failed. Another amount for a known reversal is an IDEMPOTENCY_CONFLICT.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        id:
+          description: The provider's id, which exports show as the reference. A dispute and its win may share one.
+          maxLength: 512
+          type: string
+        refund:
+          description: True if you chose to pay the money back, and false for a dispute.
+          type: boolean
+      required:
+        - id
       type: object
     CreditServiceReclaimRequest:
       properties:
@@ -4962,6 +4996,13 @@ components:
         use_wallet:
           description: If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It has no effect for a guest.
           type: boolean
+        what_if:
+          allOf:
+            - $ref: '#/components/schemas/WhatIf'
+          description: |-
+            Makes PriceCart try the cart at another time or with a draft, and explain each automatic campaign. HoldCart rejects it.
+
+            It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is INVALID.
       required:
         - currency
       type: object
@@ -5013,6 +5054,11 @@ components:
         region:
           description: Set if the order belongs to this other region. Send the call there.
           type: string
+        remarks:
+          description: With what_if, a remark for each automatic campaign that did not apply or cannot pay.
+          items:
+            $ref: '#/components/schemas/CampaignRemark'
+          type: array
         revision:
           description: The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers. PriceCart returns none.
           example: "42"
@@ -7393,6 +7439,11 @@ components:
           type: string
         email:
           description: The order's attribute email, if it has one.
+          type: string
+        goods_minor:
+          description: What the goods that the customer has kept cost after discounts, without stated tax, shipping and bought gift cards. Unset if the order has no priced lines.
+          example: "1250"
+          pattern: ^-?[0-9]+$
           type: string
         order_id:
           type: string
@@ -11049,6 +11100,112 @@ components:
           description: True if the fact is a duplicate. The result shows its current state.
           type: boolean
       type: object
+    SyncPaymentRequest:
+      description: SyncPaymentRequest is a payment for credits, such as a pack or the invoice of a subscription.
+      properties:
+        amount_minor:
+          description: The credits that the payment buys. If it is 0, nothing is granted.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        carry_up_to_minor:
+          description: The most unspent credits of the replaced payments that carry over.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        currency:
+          description: Must match the wallet's currency.
+          maxLength: 12
+          type: string
+        invoiced:
+          description: Grants the credits before the money arrives, as for a contract that is payable in 30 days. If you give the invoice up, add a reversal.
+          type: boolean
+        months:
+          description: |-
+            Divides the credits into this many monthly grants, with the remainder in the last. It requires start_time and valid_for.
+
+            Each month's credits end when the next month begins, in UTC, and those of the last month end with valid_for. Reversals take the last month first.
+          type: integer
+        paid:
+          description: Whether the money has arrived. It stays true after a reversal.
+          type: boolean
+        payment_id:
+          description: The provider's id. The payment's grant is named "payment/" and this id.
+          maxLength: 512
+          type: string
+        price_currency:
+          description: The ISO 4217 code of the price and of the reversals.
+          maxLength: 12
+          type: string
+        price_minor:
+          description: What the customer pays, including tax.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        replaces:
+          description: |-
+            For a renewal, the ids of the last period's payments, whose credits it ends.
+
+            A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at once.
+          items:
+            type: string
+          type: array
+        reversals:
+          description: The payment's refunds and disputes, in any order. Coffer remembers them, so a call that lacks one undoes nothing.
+          items:
+            $ref: '#/components/schemas/CreditReversal'
+          type: array
+        start_time:
+          description: |-
+            The start of the period that is paid for. Defaults to now.
+
+            The credits of a later period arrive at its start, but those of a renewal arrive at once. The credits of a period that is over are sold, repay debt, and expire.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        tax_minor:
+          description: The part of the price that is no revenue.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        valid_for:
+          description: How long the credits last, counted from start_time. If unset or 0, they never expire.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        wallet:
+          description: The wallet's name.
+          maxLength: 257
+          type: string
+      required:
+        - payment_id
+        - wallet
+        - currency
+        - price_currency
+      type: object
+    SyncPaymentResponse:
+      properties:
+        granted_minor:
+          description: The credits that the payment has bought, including those of later months. It is 0 until it is paid or invoiced.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        replayed:
+          description: True if the call has found nothing to do.
+          type: boolean
+        reversed_minor:
+          description: How many of those are void because of its refunds and disputes.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        wallet:
+          allOf:
+            - $ref: '#/components/schemas/Wallet'
+          description: The wallet that has the credits, which is the successor of a merged wallet.
+        warning:
+          description: Set if the request's terms differ from those that stand, or if a payment in replaces could not be ended.
+          type: string
+      type: object
     TimelineEvent:
       description: 'TimelineEvent is one item in an order''s history: a command that took effect, a group of duplicate commands, a group of commands rejected for the same reason, or another event such as a payment report.'
       properties:
@@ -12114,6 +12271,23 @@ components:
         url:
           description: An https URL. An http URL is allowed only if insecure is set. Responses show its path and query values as "***".
           maxLength: 2048
+          type: string
+      type: object
+    WhatIf:
+      description: WhatIf is the circumstances in which staff try a cart.
+      properties:
+        campaign:
+          description: The campaign whose discount the draft replaces, if any.
+          maxLength: 257
+          type: string
+        draft:
+          allOf:
+            - $ref: '#/components/schemas/Discount'
+          description: A discount that no campaign has yet. It applies as if an automatic campaign had it.
+        time:
+          description: A time in the future. Defaults to now.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
           type: string
       type: object
   securitySchemes:
@@ -13792,6 +13966,35 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Statement
+      tags:
+        - CreditService
+  /coffer.v1.CreditService/SyncPayment:
+    post:
+      description: |-
+        SyncPayment turns a payment into credits, and its refunds and disputes into voids. Send the payment as your provider has it now, on every webhook. Calls may repeat, run at the same time and arrive in any order.
+
+        The credits are granted once, when the payment is first paid or invoiced, and the terms of that call stand. Refunds void their share of the credits, and forgive what is spent. Open and lost disputes void further credits, and what is spent of those becomes debt. Credits that you have voided by hand count towards both, and never return.
+
+        If the wallet was merged, its successor gets the credits. If a grant or a void needs approval, the call fails with APPROVAL_REQUIRED. Repeat it after the approval.
+      operationId: CreditSyncPayment
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/SyncPaymentRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SyncPaymentResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: SyncPayment
       tags:
         - CreditService
   /coffer.v1.CreditService/TransferCredits:

@@ -468,7 +468,11 @@ type Approval struct {
 	Story      []*ApprovalEvent       `protobuf:"bytes,18,rep,name=story,proto3" json:"story,omitempty"`
 	// The amount that is compared with the rule's threshold. For refunds and reclaims, it includes earlier ones of the
 	// same benefit.
-	TotalMinor    int64 `protobuf:"varint,19,opt,name=total_minor,json=totalMinor,proto3" json:"total_minor,omitempty"`
+	TotalMinor int64 `protobuf:"varint,19,opt,name=total_minor,json=totalMinor,proto3" json:"total_minor,omitempty"`
+	// For a request about a campaign or a code, the offer as an English sentence, as it is now. Empty if there is none.
+	Offer string `protobuf:"bytes,20,opt,name=offer,proto3" json:"offer,omitempty"`
+	// The offer once the request is approved. Empty unless the request changes it.
+	NewOffer      string `protobuf:"bytes,21,opt,name=new_offer,json=newOffer,proto3" json:"new_offer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -634,6 +638,20 @@ func (x *Approval) GetTotalMinor() int64 {
 		return x.TotalMinor
 	}
 	return 0
+}
+
+func (x *Approval) GetOffer() string {
+	if x != nil {
+		return x.Offer
+	}
+	return ""
+}
+
+func (x *Approval) GetNewOffer() string {
+	if x != nil {
+		return x.NewOffer
+	}
+	return ""
 }
 
 type ApprovalValue struct {
@@ -1430,7 +1448,7 @@ const file_coffer_v1_approval_proto_rawDesc = "" +
 	"\rceiling_minor\x18\b \x01(\x03B\a\xbaH\x04\"\x02(\x00R\fceilingMinor\"c\n" +
 	"\x0eApprovalPolicy\x127\n" +
 	"\x05rules\x18\x01 \x03(\v2\x17.coffer.v1.ApprovalRuleB\b\xbaH\x05\x92\x01\x02\x10@R\x05rules\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x04R\aversion\"\xb5\x05\n" +
+	"\aversion\x18\x02 \x01(\x04R\aversion\"\xe8\x05\n" +
 	"\bApproval\x12\x1f\n" +
 	"\vapproval_id\x18\x01 \x01(\tR\n" +
 	"approvalId\x12\x18\n" +
@@ -1455,7 +1473,9 @@ const file_coffer_v1_approval_proto_rawDesc = "" +
 	"expireTime\x12.\n" +
 	"\x05story\x18\x12 \x03(\v2\x18.coffer.v1.ApprovalEventR\x05story\x12\x1f\n" +
 	"\vtotal_minor\x18\x13 \x01(\x03R\n" +
-	"totalMinor\";\n" +
+	"totalMinor\x12\x14\n" +
+	"\x05offer\x18\x14 \x01(\tR\x05offer\x12\x1b\n" +
+	"\tnew_offer\x18\x15 \x01(\tR\bnewOffer\";\n" +
 	"\rApprovalValue\x12\x14\n" +
 	"\x05field\x18\x01 \x01(\tR\x05field\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"\xbc\x01\n" +

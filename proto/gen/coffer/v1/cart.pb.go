@@ -11,6 +11,7 @@ import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -205,7 +206,12 @@ type HoldCartRequest struct {
 	//
 	// Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with order_id, codes,
 	// use_wallet or discounts.
-	EachLine      bool `protobuf:"varint,16,opt,name=each_line,json=eachLine,proto3" json:"each_line,omitempty"`
+	EachLine bool `protobuf:"varint,16,opt,name=each_line,json=eachLine,proto3" json:"each_line,omitempty"`
+	// Makes PriceCart try the cart at another time or with a draft, and explain each automatic campaign. HoldCart rejects it.
+	//
+	// It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits and freezes,
+	// and cannot be combined with order_id, customer or use_wallet. The code of a gift card is INVALID.
+	WhatIf        *WhatIf `protobuf:"bytes,17,opt,name=what_if,json=whatIf,proto3" json:"what_if,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -345,6 +351,132 @@ func (x *HoldCartRequest) GetEachLine() bool {
 	return false
 }
 
+func (x *HoldCartRequest) GetWhatIf() *WhatIf {
+	if x != nil {
+		return x.WhatIf
+	}
+	return nil
+}
+
+// WhatIf is the circumstances in which staff try a cart.
+type WhatIf struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A time in the future. Defaults to now.
+	Time *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
+	// A discount that no campaign has yet. It applies as if an automatic campaign had it.
+	Draft *Discount `protobuf:"bytes,2,opt,name=draft,proto3" json:"draft,omitempty"`
+	// The campaign whose discount the draft replaces, if any.
+	Campaign      string `protobuf:"bytes,3,opt,name=campaign,proto3" json:"campaign,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WhatIf) Reset() {
+	*x = WhatIf{}
+	mi := &file_coffer_v1_cart_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WhatIf) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WhatIf) ProtoMessage() {}
+
+func (x *WhatIf) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_cart_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WhatIf.ProtoReflect.Descriptor instead.
+func (*WhatIf) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *WhatIf) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *WhatIf) GetDraft() *Discount {
+	if x != nil {
+		return x.Draft
+	}
+	return nil
+}
+
+func (x *WhatIf) GetCampaign() string {
+	if x != nil {
+		return x.Campaign
+	}
+	return ""
+}
+
+// CampaignRemark says why an automatic campaign has given a cart nothing, or why it could not pay what it would give.
+type CampaignRemark struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty for a draft that replaces no campaign.
+	Campaign string `protobuf:"bytes,1,opt,name=campaign,proto3" json:"campaign,omitempty"`
+	// An English sentence for staff, such as "FRIDAY has not started."
+	Message       string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CampaignRemark) Reset() {
+	*x = CampaignRemark{}
+	mi := &file_coffer_v1_cart_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CampaignRemark) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CampaignRemark) ProtoMessage() {}
+
+func (x *CampaignRemark) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_cart_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CampaignRemark.ProtoReflect.Descriptor instead.
+func (*CampaignRemark) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *CampaignRemark) GetCampaign() string {
+	if x != nil {
+		return x.Campaign
+	}
+	return ""
+}
+
+func (x *CampaignRemark) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 // CartLine is goods or shipping in a cart.
 type CartLine struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -371,7 +503,7 @@ type CartLine struct {
 
 func (x *CartLine) Reset() {
 	*x = CartLine{}
-	mi := &file_coffer_v1_cart_proto_msgTypes[1]
+	mi := &file_coffer_v1_cart_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -383,7 +515,7 @@ func (x *CartLine) String() string {
 func (*CartLine) ProtoMessage() {}
 
 func (x *CartLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_cart_proto_msgTypes[1]
+	mi := &file_coffer_v1_cart_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -396,7 +528,7 @@ func (x *CartLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CartLine.ProtoReflect.Descriptor instead.
 func (*CartLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{1}
+	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CartLine) GetLineId() string {
@@ -471,7 +603,7 @@ type CartDiscount struct {
 
 func (x *CartDiscount) Reset() {
 	*x = CartDiscount{}
-	mi := &file_coffer_v1_cart_proto_msgTypes[2]
+	mi := &file_coffer_v1_cart_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -483,7 +615,7 @@ func (x *CartDiscount) String() string {
 func (*CartDiscount) ProtoMessage() {}
 
 func (x *CartDiscount) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_cart_proto_msgTypes[2]
+	mi := &file_coffer_v1_cart_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -496,7 +628,7 @@ func (x *CartDiscount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CartDiscount.ProtoReflect.Descriptor instead.
 func (*CartDiscount) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{2}
+	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CartDiscount) GetCampaign() string {
@@ -541,7 +673,7 @@ type CartLinePrice struct {
 
 func (x *CartLinePrice) Reset() {
 	*x = CartLinePrice{}
-	mi := &file_coffer_v1_cart_proto_msgTypes[3]
+	mi := &file_coffer_v1_cart_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -553,7 +685,7 @@ func (x *CartLinePrice) String() string {
 func (*CartLinePrice) ProtoMessage() {}
 
 func (x *CartLinePrice) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_cart_proto_msgTypes[3]
+	mi := &file_coffer_v1_cart_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -566,7 +698,7 @@ func (x *CartLinePrice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CartLinePrice.ProtoReflect.Descriptor instead.
 func (*CartLinePrice) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CartLinePrice) GetLineId() string {
@@ -618,7 +750,7 @@ type AppliedBenefit struct {
 
 func (x *AppliedBenefit) Reset() {
 	*x = AppliedBenefit{}
-	mi := &file_coffer_v1_cart_proto_msgTypes[4]
+	mi := &file_coffer_v1_cart_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -630,7 +762,7 @@ func (x *AppliedBenefit) String() string {
 func (*AppliedBenefit) ProtoMessage() {}
 
 func (x *AppliedBenefit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_cart_proto_msgTypes[4]
+	mi := &file_coffer_v1_cart_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -643,7 +775,7 @@ func (x *AppliedBenefit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedBenefit.ProtoReflect.Descriptor instead.
 func (*AppliedBenefit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AppliedBenefit) GetKind() BenefitKind {
@@ -711,7 +843,7 @@ type NearMiss struct {
 
 func (x *NearMiss) Reset() {
 	*x = NearMiss{}
-	mi := &file_coffer_v1_cart_proto_msgTypes[5]
+	mi := &file_coffer_v1_cart_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -723,7 +855,7 @@ func (x *NearMiss) String() string {
 func (*NearMiss) ProtoMessage() {}
 
 func (x *NearMiss) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_cart_proto_msgTypes[5]
+	mi := &file_coffer_v1_cart_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -736,7 +868,7 @@ func (x *NearMiss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearMiss.ProtoReflect.Descriptor instead.
 func (*NearMiss) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *NearMiss) GetLabel() string {
@@ -806,7 +938,7 @@ type RefusedBenefit struct {
 
 func (x *RefusedBenefit) Reset() {
 	*x = RefusedBenefit{}
-	mi := &file_coffer_v1_cart_proto_msgTypes[6]
+	mi := &file_coffer_v1_cart_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -818,7 +950,7 @@ func (x *RefusedBenefit) String() string {
 func (*RefusedBenefit) ProtoMessage() {}
 
 func (x *RefusedBenefit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_cart_proto_msgTypes[6]
+	mi := &file_coffer_v1_cart_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -831,7 +963,7 @@ func (x *RefusedBenefit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedBenefit.ProtoReflect.Descriptor instead.
 func (*RefusedBenefit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RefusedBenefit) GetReason() RefusalReason {
@@ -873,7 +1005,7 @@ var File_coffer_v1_cart_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_cart_proto_rawDesc = "" +
 	"\n" +
-	"\x14coffer/v1/cart.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x18coffer/v1/discount.proto\x1a\x1egoogle/protobuf/duration.proto\"\xf7\x05\n" +
+	"\x14coffer/v1/cart.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x18coffer/v1/discount.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa3\x06\n" +
 	"\x0fHoldCartRequest\x12#\n" +
 	"\border_id\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\aorderId\x12%\n" +
 	"\bcurrency\x18\x02 \x01(\tB\t\xbaH\x06r\x04\x10\x01(\fR\bcurrency\x124\n" +
@@ -894,12 +1026,20 @@ const file_coffer_v1_cart_proto_rawDesc = "" +
 	"\tautomatic\x18\f \x01(\bH\x00R\tautomatic\x88\x01\x01\x12\x1c\n" +
 	"\x04tags\x18\r \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\x04tags\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x12\x1b\n" +
-	"\teach_line\x18\x10 \x01(\bR\beachLine\x1a=\n" +
+	"\teach_line\x18\x10 \x01(\bR\beachLine\x12*\n" +
+	"\awhat_if\x18\x11 \x01(\v2\x11.coffer.v1.WhatIfR\x06whatIf\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\f\n" +
 	"\n" +
-	"_automatic\"\xac\x02\n" +
+	"_automatic\"\x89\x01\n" +
+	"\x06WhatIf\x12.\n" +
+	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12)\n" +
+	"\x05draft\x18\x02 \x01(\v2\x13.coffer.v1.DiscountR\x05draft\x12$\n" +
+	"\bcampaign\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\bcampaign\"F\n" +
+	"\x0eCampaignRemark\x12\x1a\n" +
+	"\bcampaign\x18\x01 \x01(\tR\bcampaign\x12\x18\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\"\xac\x02\n" +
 	"\bCartLine\x12#\n" +
 	"\aline_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x06lineId\x12#\n" +
@@ -985,34 +1125,41 @@ func file_coffer_v1_cart_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_cart_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_coffer_v1_cart_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_coffer_v1_cart_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_coffer_v1_cart_proto_goTypes = []any{
-	(BenefitKind)(0),            // 0: coffer.v1.BenefitKind
-	(RefusalReason)(0),          // 1: coffer.v1.RefusalReason
-	(*HoldCartRequest)(nil),     // 2: coffer.v1.HoldCartRequest
-	(*CartLine)(nil),            // 3: coffer.v1.CartLine
-	(*CartDiscount)(nil),        // 4: coffer.v1.CartDiscount
-	(*CartLinePrice)(nil),       // 5: coffer.v1.CartLinePrice
-	(*AppliedBenefit)(nil),      // 6: coffer.v1.AppliedBenefit
-	(*NearMiss)(nil),            // 7: coffer.v1.NearMiss
-	(*RefusedBenefit)(nil),      // 8: coffer.v1.RefusedBenefit
-	nil,                         // 9: coffer.v1.HoldCartRequest.AttributesEntry
-	(*durationpb.Duration)(nil), // 10: google.protobuf.Duration
-	(*DiscountTier)(nil),        // 11: coffer.v1.DiscountTier
+	(BenefitKind)(0),              // 0: coffer.v1.BenefitKind
+	(RefusalReason)(0),            // 1: coffer.v1.RefusalReason
+	(*HoldCartRequest)(nil),       // 2: coffer.v1.HoldCartRequest
+	(*WhatIf)(nil),                // 3: coffer.v1.WhatIf
+	(*CampaignRemark)(nil),        // 4: coffer.v1.CampaignRemark
+	(*CartLine)(nil),              // 5: coffer.v1.CartLine
+	(*CartDiscount)(nil),          // 6: coffer.v1.CartDiscount
+	(*CartLinePrice)(nil),         // 7: coffer.v1.CartLinePrice
+	(*AppliedBenefit)(nil),        // 8: coffer.v1.AppliedBenefit
+	(*NearMiss)(nil),              // 9: coffer.v1.NearMiss
+	(*RefusedBenefit)(nil),        // 10: coffer.v1.RefusedBenefit
+	nil,                           // 11: coffer.v1.HoldCartRequest.AttributesEntry
+	(*durationpb.Duration)(nil),   // 12: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
+	(*Discount)(nil),              // 14: coffer.v1.Discount
+	(*DiscountTier)(nil),          // 15: coffer.v1.DiscountTier
 }
 var file_coffer_v1_cart_proto_depIdxs = []int32{
-	3,  // 0: coffer.v1.HoldCartRequest.lines:type_name -> coffer.v1.CartLine
-	4,  // 1: coffer.v1.HoldCartRequest.discounts:type_name -> coffer.v1.CartDiscount
-	10, // 2: coffer.v1.HoldCartRequest.ttl:type_name -> google.protobuf.Duration
-	9,  // 3: coffer.v1.HoldCartRequest.attributes:type_name -> coffer.v1.HoldCartRequest.AttributesEntry
-	0,  // 4: coffer.v1.AppliedBenefit.kind:type_name -> coffer.v1.BenefitKind
-	11, // 5: coffer.v1.NearMiss.tier:type_name -> coffer.v1.DiscountTier
-	1,  // 6: coffer.v1.RefusedBenefit.reason:type_name -> coffer.v1.RefusalReason
-	7,  // [7:7] is the sub-list for method output_type
-	7,  // [7:7] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	5,  // 0: coffer.v1.HoldCartRequest.lines:type_name -> coffer.v1.CartLine
+	6,  // 1: coffer.v1.HoldCartRequest.discounts:type_name -> coffer.v1.CartDiscount
+	12, // 2: coffer.v1.HoldCartRequest.ttl:type_name -> google.protobuf.Duration
+	11, // 3: coffer.v1.HoldCartRequest.attributes:type_name -> coffer.v1.HoldCartRequest.AttributesEntry
+	3,  // 4: coffer.v1.HoldCartRequest.what_if:type_name -> coffer.v1.WhatIf
+	13, // 5: coffer.v1.WhatIf.time:type_name -> google.protobuf.Timestamp
+	14, // 6: coffer.v1.WhatIf.draft:type_name -> coffer.v1.Discount
+	0,  // 7: coffer.v1.AppliedBenefit.kind:type_name -> coffer.v1.BenefitKind
+	15, // 8: coffer.v1.NearMiss.tier:type_name -> coffer.v1.DiscountTier
+	1,  // 9: coffer.v1.RefusedBenefit.reason:type_name -> coffer.v1.RefusalReason
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_cart_proto_init() }
@@ -1022,16 +1169,16 @@ func file_coffer_v1_cart_proto_init() {
 	}
 	file_coffer_v1_discount_proto_init()
 	file_coffer_v1_cart_proto_msgTypes[0].OneofWrappers = []any{}
-	file_coffer_v1_cart_proto_msgTypes[1].OneofWrappers = []any{}
-	file_coffer_v1_cart_proto_msgTypes[4].OneofWrappers = []any{}
+	file_coffer_v1_cart_proto_msgTypes[3].OneofWrappers = []any{}
 	file_coffer_v1_cart_proto_msgTypes[6].OneofWrappers = []any{}
+	file_coffer_v1_cart_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_cart_proto_rawDesc), len(file_coffer_v1_cart_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   8,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

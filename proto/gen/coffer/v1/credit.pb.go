@@ -1435,6 +1435,333 @@ func (x *CreateWalletResponse) GetReplayed() bool {
 	return false
 }
 
+// SyncPaymentRequest is a payment for credits, such as a pack or the invoice of a subscription.
+type SyncPaymentRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The provider's id. The payment's grant is named "payment/" and this id.
+	PaymentId string `protobuf:"bytes,1,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
+	// The wallet's name.
+	Wallet string `protobuf:"bytes,2,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// The credits that the payment buys. If it is 0, nothing is granted.
+	AmountMinor int64 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// Must match the wallet's currency.
+	Currency string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
+	// What the customer pays, including tax.
+	PriceMinor int64 `protobuf:"varint,5,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
+	// The ISO 4217 code of the price and of the reversals.
+	PriceCurrency string `protobuf:"bytes,6,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
+	// The part of the price that is no revenue.
+	TaxMinor int64 `protobuf:"varint,7,opt,name=tax_minor,json=taxMinor,proto3" json:"tax_minor,omitempty"`
+	// Whether the money has arrived. It stays true after a reversal.
+	Paid bool `protobuf:"varint,8,opt,name=paid,proto3" json:"paid,omitempty"`
+	// Grants the credits before the money arrives, as for a contract that is payable in 30 days. If you give the invoice up,
+	// add a reversal.
+	Invoiced bool `protobuf:"varint,9,opt,name=invoiced,proto3" json:"invoiced,omitempty"`
+	// The payment's refunds and disputes, in any order. Coffer remembers them, so a call that lacks one undoes nothing.
+	Reversals []*CreditReversal `protobuf:"bytes,10,rep,name=reversals,proto3" json:"reversals,omitempty"`
+	// How long the credits last, counted from start_time. If unset or 0, they never expire.
+	ValidFor *durationpb.Duration `protobuf:"bytes,11,opt,name=valid_for,json=validFor,proto3" json:"valid_for,omitempty"`
+	// The start of the period that is paid for. Defaults to now.
+	//
+	// The credits of a later period arrive at its start, but those of a renewal arrive at once. The credits of a period that
+	// is over are sold, repay debt, and expire.
+	StartTime *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	// Divides the credits into this many monthly grants, with the remainder in the last. It requires start_time and valid_for.
+	//
+	// Each month's credits end when the next month begins, in UTC, and those of the last month end with valid_for. Reversals
+	// take the last month first.
+	Months uint32 `protobuf:"varint,13,opt,name=months,proto3" json:"months,omitempty"`
+	// For a renewal, the ids of the last period's payments, whose credits it ends.
+	//
+	// A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at once.
+	Replaces []string `protobuf:"bytes,14,rep,name=replaces,proto3" json:"replaces,omitempty"`
+	// The most unspent credits of the replaced payments that carry over.
+	CarryUpToMinor int64 `protobuf:"varint,15,opt,name=carry_up_to_minor,json=carryUpToMinor,proto3" json:"carry_up_to_minor,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *SyncPaymentRequest) Reset() {
+	*x = SyncPaymentRequest{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncPaymentRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncPaymentRequest) ProtoMessage() {}
+
+func (x *SyncPaymentRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncPaymentRequest.ProtoReflect.Descriptor instead.
+func (*SyncPaymentRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *SyncPaymentRequest) GetPaymentId() string {
+	if x != nil {
+		return x.PaymentId
+	}
+	return ""
+}
+
+func (x *SyncPaymentRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *SyncPaymentRequest) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *SyncPaymentRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *SyncPaymentRequest) GetPriceMinor() int64 {
+	if x != nil {
+		return x.PriceMinor
+	}
+	return 0
+}
+
+func (x *SyncPaymentRequest) GetPriceCurrency() string {
+	if x != nil {
+		return x.PriceCurrency
+	}
+	return ""
+}
+
+func (x *SyncPaymentRequest) GetTaxMinor() int64 {
+	if x != nil {
+		return x.TaxMinor
+	}
+	return 0
+}
+
+func (x *SyncPaymentRequest) GetPaid() bool {
+	if x != nil {
+		return x.Paid
+	}
+	return false
+}
+
+func (x *SyncPaymentRequest) GetInvoiced() bool {
+	if x != nil {
+		return x.Invoiced
+	}
+	return false
+}
+
+func (x *SyncPaymentRequest) GetReversals() []*CreditReversal {
+	if x != nil {
+		return x.Reversals
+	}
+	return nil
+}
+
+func (x *SyncPaymentRequest) GetValidFor() *durationpb.Duration {
+	if x != nil {
+		return x.ValidFor
+	}
+	return nil
+}
+
+func (x *SyncPaymentRequest) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
+	}
+	return nil
+}
+
+func (x *SyncPaymentRequest) GetMonths() uint32 {
+	if x != nil {
+		return x.Months
+	}
+	return 0
+}
+
+func (x *SyncPaymentRequest) GetReplaces() []string {
+	if x != nil {
+		return x.Replaces
+	}
+	return nil
+}
+
+func (x *SyncPaymentRequest) GetCarryUpToMinor() int64 {
+	if x != nil {
+		return x.CarryUpToMinor
+	}
+	return 0
+}
+
+// CreditReversal is money that has gone back to the payer, or that has returned to you since.
+type CreditReversal struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The provider's id, which exports show as the reference. A dispute and its win may share one.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The money, including tax and without fees. It is negative for a dispute that you have won, or a refund that has failed.
+	// Another amount for a known reversal is an IDEMPOTENCY_CONFLICT.
+	AmountMinor int64 `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// True if you chose to pay the money back, and false for a dispute.
+	Refund        bool `protobuf:"varint,3,opt,name=refund,proto3" json:"refund,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreditReversal) Reset() {
+	*x = CreditReversal{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreditReversal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreditReversal) ProtoMessage() {}
+
+func (x *CreditReversal) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreditReversal.ProtoReflect.Descriptor instead.
+func (*CreditReversal) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *CreditReversal) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *CreditReversal) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *CreditReversal) GetRefund() bool {
+	if x != nil {
+		return x.Refund
+	}
+	return false
+}
+
+type SyncPaymentResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The wallet that has the credits, which is the successor of a merged wallet.
+	Wallet *Wallet `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// True if the call has found nothing to do.
+	Replayed bool `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	// Set if the request's terms differ from those that stand, or if a payment in replaces could not be ended.
+	Warning string `protobuf:"bytes,3,opt,name=warning,proto3" json:"warning,omitempty"`
+	// The credits that the payment has bought, including those of later months. It is 0 until it is paid or invoiced.
+	GrantedMinor int64 `protobuf:"varint,4,opt,name=granted_minor,json=grantedMinor,proto3" json:"granted_minor,omitempty"`
+	// How many of those are void because of its refunds and disputes.
+	ReversedMinor int64 `protobuf:"varint,5,opt,name=reversed_minor,json=reversedMinor,proto3" json:"reversed_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncPaymentResponse) Reset() {
+	*x = SyncPaymentResponse{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncPaymentResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncPaymentResponse) ProtoMessage() {}
+
+func (x *SyncPaymentResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncPaymentResponse.ProtoReflect.Descriptor instead.
+func (*SyncPaymentResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *SyncPaymentResponse) GetWallet() *Wallet {
+	if x != nil {
+		return x.Wallet
+	}
+	return nil
+}
+
+func (x *SyncPaymentResponse) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
+func (x *SyncPaymentResponse) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
+}
+
+func (x *SyncPaymentResponse) GetGrantedMinor() int64 {
+	if x != nil {
+		return x.GrantedMinor
+	}
+	return 0
+}
+
+func (x *SyncPaymentResponse) GetReversedMinor() int64 {
+	if x != nil {
+		return x.ReversedMinor
+	}
+	return 0
+}
+
 type GrantRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The wallet's name.
@@ -1495,7 +1822,7 @@ type GrantRequest struct {
 
 func (x *GrantRequest) Reset() {
 	*x = GrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	mi := &file_coffer_v1_credit_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1507,7 +1834,7 @@ func (x *GrantRequest) String() string {
 func (*GrantRequest) ProtoMessage() {}
 
 func (x *GrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	mi := &file_coffer_v1_credit_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,7 +1847,7 @@ func (x *GrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRequest.ProtoReflect.Descriptor instead.
 func (*GrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GrantRequest) GetWallet() string {
@@ -1677,7 +2004,7 @@ type GrantResponse struct {
 
 func (x *GrantResponse) Reset() {
 	*x = GrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	mi := &file_coffer_v1_credit_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1689,7 +2016,7 @@ func (x *GrantResponse) String() string {
 func (*GrantResponse) ProtoMessage() {}
 
 func (x *GrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	mi := &file_coffer_v1_credit_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1702,7 +2029,7 @@ func (x *GrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantResponse.ProtoReflect.Descriptor instead.
 func (*GrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GrantResponse) GetWallet() *Wallet {
@@ -1786,7 +2113,7 @@ type VoidGrantRequest struct {
 
 func (x *VoidGrantRequest) Reset() {
 	*x = VoidGrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	mi := &file_coffer_v1_credit_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1798,7 +2125,7 @@ func (x *VoidGrantRequest) String() string {
 func (*VoidGrantRequest) ProtoMessage() {}
 
 func (x *VoidGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	mi := &file_coffer_v1_credit_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1811,7 +2138,7 @@ func (x *VoidGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidGrantRequest.ProtoReflect.Descriptor instead.
 func (*VoidGrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *VoidGrantRequest) GetWallet() string {
@@ -1901,7 +2228,7 @@ type VoidGrantResponse struct {
 
 func (x *VoidGrantResponse) Reset() {
 	*x = VoidGrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	mi := &file_coffer_v1_credit_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1913,7 +2240,7 @@ func (x *VoidGrantResponse) String() string {
 func (*VoidGrantResponse) ProtoMessage() {}
 
 func (x *VoidGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	mi := &file_coffer_v1_credit_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1926,7 +2253,7 @@ func (x *VoidGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidGrantResponse.ProtoReflect.Descriptor instead.
 func (*VoidGrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *VoidGrantResponse) GetWallet() *Wallet {
@@ -1989,7 +2316,7 @@ type UndoVoidRequest struct {
 
 func (x *UndoVoidRequest) Reset() {
 	*x = UndoVoidRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	mi := &file_coffer_v1_credit_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2001,7 +2328,7 @@ func (x *UndoVoidRequest) String() string {
 func (*UndoVoidRequest) ProtoMessage() {}
 
 func (x *UndoVoidRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	mi := &file_coffer_v1_credit_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2014,7 +2341,7 @@ func (x *UndoVoidRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoVoidRequest.ProtoReflect.Descriptor instead.
 func (*UndoVoidRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *UndoVoidRequest) GetWallet() string {
@@ -2087,7 +2414,7 @@ type UndoVoidResponse struct {
 
 func (x *UndoVoidResponse) Reset() {
 	*x = UndoVoidResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	mi := &file_coffer_v1_credit_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2099,7 +2426,7 @@ func (x *UndoVoidResponse) String() string {
 func (*UndoVoidResponse) ProtoMessage() {}
 
 func (x *UndoVoidResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	mi := &file_coffer_v1_credit_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2112,7 +2439,7 @@ func (x *UndoVoidResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoVoidResponse.ProtoReflect.Descriptor instead.
 func (*UndoVoidResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UndoVoidResponse) GetWallet() *Wallet {
@@ -2159,7 +2486,7 @@ type UpdateGrantRequest struct {
 
 func (x *UpdateGrantRequest) Reset() {
 	*x = UpdateGrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	mi := &file_coffer_v1_credit_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2171,7 +2498,7 @@ func (x *UpdateGrantRequest) String() string {
 func (*UpdateGrantRequest) ProtoMessage() {}
 
 func (x *UpdateGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	mi := &file_coffer_v1_credit_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2184,7 +2511,7 @@ func (x *UpdateGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateGrantRequest.ProtoReflect.Descriptor instead.
 func (*UpdateGrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UpdateGrantRequest) GetWallet() string {
@@ -2232,7 +2559,7 @@ type UpdateGrantResponse struct {
 
 func (x *UpdateGrantResponse) Reset() {
 	*x = UpdateGrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	mi := &file_coffer_v1_credit_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2244,7 +2571,7 @@ func (x *UpdateGrantResponse) String() string {
 func (*UpdateGrantResponse) ProtoMessage() {}
 
 func (x *UpdateGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	mi := &file_coffer_v1_credit_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2257,7 +2584,7 @@ func (x *UpdateGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateGrantResponse.ProtoReflect.Descriptor instead.
 func (*UpdateGrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UpdateGrantResponse) GetWallet() *Wallet {
@@ -2320,7 +2647,7 @@ type SetPlanRequest struct {
 
 func (x *SetPlanRequest) Reset() {
 	*x = SetPlanRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2332,7 +2659,7 @@ func (x *SetPlanRequest) String() string {
 func (*SetPlanRequest) ProtoMessage() {}
 
 func (x *SetPlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2345,7 +2672,7 @@ func (x *SetPlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPlanRequest.ProtoReflect.Descriptor instead.
 func (*SetPlanRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetPlanRequest) GetWallet() string {
@@ -2486,7 +2813,7 @@ type SetPlanResponse struct {
 
 func (x *SetPlanResponse) Reset() {
 	*x = SetPlanResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[19]
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2498,7 +2825,7 @@ func (x *SetPlanResponse) String() string {
 func (*SetPlanResponse) ProtoMessage() {}
 
 func (x *SetPlanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[19]
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2511,7 +2838,7 @@ func (x *SetPlanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPlanResponse.ProtoReflect.Descriptor instead.
 func (*SetPlanResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SetPlanResponse) GetWallet() *Wallet {
@@ -2547,7 +2874,7 @@ type EndPlanRequest struct {
 
 func (x *EndPlanRequest) Reset() {
 	*x = EndPlanRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[20]
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2559,7 +2886,7 @@ func (x *EndPlanRequest) String() string {
 func (*EndPlanRequest) ProtoMessage() {}
 
 func (x *EndPlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[20]
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2572,7 +2899,7 @@ func (x *EndPlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndPlanRequest.ProtoReflect.Descriptor instead.
 func (*EndPlanRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *EndPlanRequest) GetWallet() string {
@@ -2606,7 +2933,7 @@ type EndPlanResponse struct {
 
 func (x *EndPlanResponse) Reset() {
 	*x = EndPlanResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2618,7 +2945,7 @@ func (x *EndPlanResponse) String() string {
 func (*EndPlanResponse) ProtoMessage() {}
 
 func (x *EndPlanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2631,7 +2958,7 @@ func (x *EndPlanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndPlanResponse.ProtoReflect.Descriptor instead.
 func (*EndPlanResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *EndPlanResponse) GetWallet() *Wallet {
@@ -2675,7 +3002,7 @@ type UpdateWalletRequest struct {
 
 func (x *UpdateWalletRequest) Reset() {
 	*x = UpdateWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2687,7 +3014,7 @@ func (x *UpdateWalletRequest) String() string {
 func (*UpdateWalletRequest) ProtoMessage() {}
 
 func (x *UpdateWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2700,7 +3027,7 @@ func (x *UpdateWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWalletRequest.ProtoReflect.Descriptor instead.
 func (*UpdateWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *UpdateWalletRequest) GetWallet() string {
@@ -2804,7 +3131,7 @@ type UpdateWalletResponse struct {
 
 func (x *UpdateWalletResponse) Reset() {
 	*x = UpdateWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2816,7 +3143,7 @@ func (x *UpdateWalletResponse) String() string {
 func (*UpdateWalletResponse) ProtoMessage() {}
 
 func (x *UpdateWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2829,7 +3156,7 @@ func (x *UpdateWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWalletResponse.ProtoReflect.Descriptor instead.
 func (*UpdateWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UpdateWalletResponse) GetWallet() *Wallet {
@@ -2860,7 +3187,7 @@ type MergeWalletsRequest struct {
 
 func (x *MergeWalletsRequest) Reset() {
 	*x = MergeWalletsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2872,7 +3199,7 @@ func (x *MergeWalletsRequest) String() string {
 func (*MergeWalletsRequest) ProtoMessage() {}
 
 func (x *MergeWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2885,7 +3212,7 @@ func (x *MergeWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MergeWalletsRequest.ProtoReflect.Descriptor instead.
 func (*MergeWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MergeWalletsRequest) GetWallet() string {
@@ -2921,7 +3248,7 @@ type MergeWalletsResponse struct {
 
 func (x *MergeWalletsResponse) Reset() {
 	*x = MergeWalletsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2933,7 +3260,7 @@ func (x *MergeWalletsResponse) String() string {
 func (*MergeWalletsResponse) ProtoMessage() {}
 
 func (x *MergeWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2946,7 +3273,7 @@ func (x *MergeWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MergeWalletsResponse.ProtoReflect.Descriptor instead.
 func (*MergeWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MergeWalletsResponse) GetWallet() *Wallet {
@@ -2988,7 +3315,7 @@ type TransferCreditsRequest struct {
 
 func (x *TransferCreditsRequest) Reset() {
 	*x = TransferCreditsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3000,7 +3327,7 @@ func (x *TransferCreditsRequest) String() string {
 func (*TransferCreditsRequest) ProtoMessage() {}
 
 func (x *TransferCreditsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3013,7 +3340,7 @@ func (x *TransferCreditsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCreditsRequest.ProtoReflect.Descriptor instead.
 func (*TransferCreditsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TransferCreditsRequest) GetWallet() string {
@@ -3069,7 +3396,7 @@ type TransferCreditsResponse struct {
 
 func (x *TransferCreditsResponse) Reset() {
 	*x = TransferCreditsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3081,7 +3408,7 @@ func (x *TransferCreditsResponse) String() string {
 func (*TransferCreditsResponse) ProtoMessage() {}
 
 func (x *TransferCreditsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3094,7 +3421,7 @@ func (x *TransferCreditsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCreditsResponse.ProtoReflect.Descriptor instead.
 func (*TransferCreditsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TransferCreditsResponse) GetWallet() *Wallet {
@@ -3135,7 +3462,7 @@ type RedeemCodeRequest struct {
 
 func (x *RedeemCodeRequest) Reset() {
 	*x = RedeemCodeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3147,7 +3474,7 @@ func (x *RedeemCodeRequest) String() string {
 func (*RedeemCodeRequest) ProtoMessage() {}
 
 func (x *RedeemCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3160,7 +3487,7 @@ func (x *RedeemCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemCodeRequest.ProtoReflect.Descriptor instead.
 func (*RedeemCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RedeemCodeRequest) GetWallet() string {
@@ -3247,7 +3574,7 @@ type RedeemCodeResponse struct {
 
 func (x *RedeemCodeResponse) Reset() {
 	*x = RedeemCodeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[29]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3259,7 +3586,7 @@ func (x *RedeemCodeResponse) String() string {
 func (*RedeemCodeResponse) ProtoMessage() {}
 
 func (x *RedeemCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[29]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3272,7 +3599,7 @@ func (x *RedeemCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemCodeResponse.ProtoReflect.Descriptor instead.
 func (*RedeemCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RedeemCodeResponse) GetWallet() *Wallet {
@@ -3337,7 +3664,7 @@ type SellGiftCardRequest struct {
 
 func (x *SellGiftCardRequest) Reset() {
 	*x = SellGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[30]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3349,7 +3676,7 @@ func (x *SellGiftCardRequest) String() string {
 func (*SellGiftCardRequest) ProtoMessage() {}
 
 func (x *SellGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[30]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3362,7 +3689,7 @@ func (x *SellGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*SellGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SellGiftCardRequest) GetWallet() string {
@@ -3473,7 +3800,7 @@ type SellGiftCardResponse struct {
 
 func (x *SellGiftCardResponse) Reset() {
 	*x = SellGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[31]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3485,7 +3812,7 @@ func (x *SellGiftCardResponse) String() string {
 func (*SellGiftCardResponse) ProtoMessage() {}
 
 func (x *SellGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[31]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3498,7 +3825,7 @@ func (x *SellGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*SellGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SellGiftCardResponse) GetWallet() *Wallet {
@@ -3551,7 +3878,7 @@ type ExtendGiftCardRequest struct {
 
 func (x *ExtendGiftCardRequest) Reset() {
 	*x = ExtendGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[32]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3563,7 +3890,7 @@ func (x *ExtendGiftCardRequest) String() string {
 func (*ExtendGiftCardRequest) ProtoMessage() {}
 
 func (x *ExtendGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[32]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3576,7 +3903,7 @@ func (x *ExtendGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*ExtendGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ExtendGiftCardRequest) GetWallet() string {
@@ -3617,7 +3944,7 @@ type ExtendGiftCardResponse struct {
 
 func (x *ExtendGiftCardResponse) Reset() {
 	*x = ExtendGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3629,7 +3956,7 @@ func (x *ExtendGiftCardResponse) String() string {
 func (*ExtendGiftCardResponse) ProtoMessage() {}
 
 func (x *ExtendGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3642,7 +3969,7 @@ func (x *ExtendGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*ExtendGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ExtendGiftCardResponse) GetWallet() *Wallet {
@@ -3675,7 +4002,7 @@ type ReplaceGiftCardRequest struct {
 
 func (x *ReplaceGiftCardRequest) Reset() {
 	*x = ReplaceGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3687,7 +4014,7 @@ func (x *ReplaceGiftCardRequest) String() string {
 func (*ReplaceGiftCardRequest) ProtoMessage() {}
 
 func (x *ReplaceGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3700,7 +4027,7 @@ func (x *ReplaceGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReplaceGiftCardRequest) GetWallet() string {
@@ -3744,7 +4071,7 @@ type ReplaceGiftCardResponse struct {
 
 func (x *ReplaceGiftCardResponse) Reset() {
 	*x = ReplaceGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3756,7 +4083,7 @@ func (x *ReplaceGiftCardResponse) String() string {
 func (*ReplaceGiftCardResponse) ProtoMessage() {}
 
 func (x *ReplaceGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3769,7 +4096,7 @@ func (x *ReplaceGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReplaceGiftCardResponse) GetWallet() *Wallet {
@@ -3817,7 +4144,7 @@ type GetWalletRequest struct {
 
 func (x *GetWalletRequest) Reset() {
 	*x = GetWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3829,7 +4156,7 @@ func (x *GetWalletRequest) String() string {
 func (*GetWalletRequest) ProtoMessage() {}
 
 func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3842,7 +4169,7 @@ func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletRequest.ProtoReflect.Descriptor instead.
 func (*GetWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *GetWalletRequest) GetWallet() string {
@@ -3884,7 +4211,7 @@ type GetWalletResponse struct {
 
 func (x *GetWalletResponse) Reset() {
 	*x = GetWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3896,7 +4223,7 @@ func (x *GetWalletResponse) String() string {
 func (*GetWalletResponse) ProtoMessage() {}
 
 func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3909,7 +4236,7 @@ func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletResponse.ProtoReflect.Descriptor instead.
 func (*GetWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GetWalletResponse) GetWallet() *Wallet {
@@ -3951,7 +4278,7 @@ type WalletLifetime struct {
 
 func (x *WalletLifetime) Reset() {
 	*x = WalletLifetime{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3963,7 +4290,7 @@ func (x *WalletLifetime) String() string {
 func (*WalletLifetime) ProtoMessage() {}
 
 func (x *WalletLifetime) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3976,7 +4303,7 @@ func (x *WalletLifetime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletLifetime.ProtoReflect.Descriptor instead.
 func (*WalletLifetime) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WalletLifetime) GetGrantedMinor() int64 {
@@ -4046,7 +4373,7 @@ type ListWalletsRequest struct {
 
 func (x *ListWalletsRequest) Reset() {
 	*x = ListWalletsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4058,7 +4385,7 @@ func (x *ListWalletsRequest) String() string {
 func (*ListWalletsRequest) ProtoMessage() {}
 
 func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4071,7 +4398,7 @@ func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsRequest.ProtoReflect.Descriptor instead.
 func (*ListWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListWalletsRequest) GetPageSize() uint32 {
@@ -4098,7 +4425,7 @@ type ListWalletsResponse struct {
 
 func (x *ListWalletsResponse) Reset() {
 	*x = ListWalletsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4110,7 +4437,7 @@ func (x *ListWalletsResponse) String() string {
 func (*ListWalletsResponse) ProtoMessage() {}
 
 func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4123,7 +4450,7 @@ func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsResponse.ProtoReflect.Descriptor instead.
 func (*ListWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListWalletsResponse) GetWallets() []*Wallet {
@@ -4183,7 +4510,7 @@ type StatementRequest struct {
 
 func (x *StatementRequest) Reset() {
 	*x = StatementRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4195,7 +4522,7 @@ func (x *StatementRequest) String() string {
 func (*StatementRequest) ProtoMessage() {}
 
 func (x *StatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4208,7 +4535,7 @@ func (x *StatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRequest.ProtoReflect.Descriptor instead.
 func (*StatementRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *StatementRequest) GetWallet() string {
@@ -4329,7 +4656,7 @@ type StatementResponse struct {
 
 func (x *StatementResponse) Reset() {
 	*x = StatementResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4341,7 +4668,7 @@ func (x *StatementResponse) String() string {
 func (*StatementResponse) ProtoMessage() {}
 
 func (x *StatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4354,7 +4681,7 @@ func (x *StatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementResponse.ProtoReflect.Descriptor instead.
 func (*StatementResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *StatementResponse) GetWallet() string {
@@ -4463,7 +4790,7 @@ type StatementDay struct {
 
 func (x *StatementDay) Reset() {
 	*x = StatementDay{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4475,7 +4802,7 @@ func (x *StatementDay) String() string {
 func (*StatementDay) ProtoMessage() {}
 
 func (x *StatementDay) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4488,7 +4815,7 @@ func (x *StatementDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementDay.ProtoReflect.Descriptor instead.
 func (*StatementDay) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *StatementDay) GetDate() string {
@@ -4552,7 +4879,7 @@ type StatementTotal struct {
 
 func (x *StatementTotal) Reset() {
 	*x = StatementTotal{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4564,7 +4891,7 @@ func (x *StatementTotal) String() string {
 func (*StatementTotal) ProtoMessage() {}
 
 func (x *StatementTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4577,7 +4904,7 @@ func (x *StatementTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementTotal.ProtoReflect.Descriptor instead.
 func (*StatementTotal) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *StatementTotal) GetValue() string {
@@ -4647,7 +4974,7 @@ type StatementRow struct {
 
 func (x *StatementRow) Reset() {
 	*x = StatementRow{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4659,7 +4986,7 @@ func (x *StatementRow) String() string {
 func (*StatementRow) ProtoMessage() {}
 
 func (x *StatementRow) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4672,7 +4999,7 @@ func (x *StatementRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRow.ProtoReflect.Descriptor instead.
 func (*StatementRow) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *StatementRow) GetTime() *timestamppb.Timestamp {
@@ -4804,7 +5131,7 @@ type ChargeRequest struct {
 
 func (x *ChargeRequest) Reset() {
 	*x = ChargeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4816,7 +5143,7 @@ func (x *ChargeRequest) String() string {
 func (*ChargeRequest) ProtoMessage() {}
 
 func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4829,7 +5156,7 @@ func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeRequest.ProtoReflect.Descriptor instead.
 func (*ChargeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ChargeRequest) GetJobId() string {
@@ -4905,7 +5232,7 @@ type ChargeResponse struct {
 
 func (x *ChargeResponse) Reset() {
 	*x = ChargeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4917,7 +5244,7 @@ func (x *ChargeResponse) String() string {
 func (*ChargeResponse) ProtoMessage() {}
 
 func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4930,7 +5257,7 @@ func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeResponse.ProtoReflect.Descriptor instead.
 func (*ChargeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ChargeResponse) GetOutcome() *Outcome {
@@ -4960,7 +5287,7 @@ type RefundRequest struct {
 
 func (x *RefundRequest) Reset() {
 	*x = RefundRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4972,7 +5299,7 @@ func (x *RefundRequest) String() string {
 func (*RefundRequest) ProtoMessage() {}
 
 func (x *RefundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4985,7 +5312,7 @@ func (x *RefundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundRequest.ProtoReflect.Descriptor instead.
 func (*RefundRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RefundRequest) GetJobId() string {
@@ -5040,7 +5367,7 @@ type RefundResponse struct {
 
 func (x *RefundResponse) Reset() {
 	*x = RefundResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5052,7 +5379,7 @@ func (x *RefundResponse) String() string {
 func (*RefundResponse) ProtoMessage() {}
 
 func (x *RefundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5065,7 +5392,7 @@ func (x *RefundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundResponse.ProtoReflect.Descriptor instead.
 func (*RefundResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RefundResponse) GetOutcome() *Outcome {
@@ -5089,7 +5416,7 @@ type CreditServiceReclaimRequest struct {
 
 func (x *CreditServiceReclaimRequest) Reset() {
 	*x = CreditServiceReclaimRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[50]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5101,7 +5428,7 @@ func (x *CreditServiceReclaimRequest) String() string {
 func (*CreditServiceReclaimRequest) ProtoMessage() {}
 
 func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[50]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5114,7 +5441,7 @@ func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimRequest.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *CreditServiceReclaimRequest) GetJobId() string {
@@ -5156,7 +5483,7 @@ type CreditServiceReclaimResponse struct {
 
 func (x *CreditServiceReclaimResponse) Reset() {
 	*x = CreditServiceReclaimResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[51]
+	mi := &file_coffer_v1_credit_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5168,7 +5495,7 @@ func (x *CreditServiceReclaimResponse) String() string {
 func (*CreditServiceReclaimResponse) ProtoMessage() {}
 
 func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[51]
+	mi := &file_coffer_v1_credit_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5181,7 +5508,7 @@ func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimResponse.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CreditServiceReclaimResponse) GetOutcome() *Outcome {
@@ -5216,7 +5543,7 @@ type HoldRequest struct {
 
 func (x *HoldRequest) Reset() {
 	*x = HoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[52]
+	mi := &file_coffer_v1_credit_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5228,7 +5555,7 @@ func (x *HoldRequest) String() string {
 func (*HoldRequest) ProtoMessage() {}
 
 func (x *HoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[52]
+	mi := &file_coffer_v1_credit_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5241,7 +5568,7 @@ func (x *HoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRequest.ProtoReflect.Descriptor instead.
 func (*HoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *HoldRequest) GetJobId() string {
@@ -5310,7 +5637,7 @@ type HoldResponse struct {
 
 func (x *HoldResponse) Reset() {
 	*x = HoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[53]
+	mi := &file_coffer_v1_credit_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5322,7 +5649,7 @@ func (x *HoldResponse) String() string {
 func (*HoldResponse) ProtoMessage() {}
 
 func (x *HoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[53]
+	mi := &file_coffer_v1_credit_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5335,7 +5662,7 @@ func (x *HoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldResponse.ProtoReflect.Descriptor instead.
 func (*HoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{53}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *HoldResponse) GetOutcome() *Outcome {
@@ -5380,7 +5707,7 @@ type SettleRequest struct {
 
 func (x *SettleRequest) Reset() {
 	*x = SettleRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[54]
+	mi := &file_coffer_v1_credit_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5392,7 +5719,7 @@ func (x *SettleRequest) String() string {
 func (*SettleRequest) ProtoMessage() {}
 
 func (x *SettleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[54]
+	mi := &file_coffer_v1_credit_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5405,7 +5732,7 @@ func (x *SettleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRequest.ProtoReflect.Descriptor instead.
 func (*SettleRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{54}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SettleRequest) GetJobId() string {
@@ -5495,7 +5822,7 @@ type SettleResponse struct {
 
 func (x *SettleResponse) Reset() {
 	*x = SettleResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[55]
+	mi := &file_coffer_v1_credit_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5507,7 +5834,7 @@ func (x *SettleResponse) String() string {
 func (*SettleResponse) ProtoMessage() {}
 
 func (x *SettleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[55]
+	mi := &file_coffer_v1_credit_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5520,7 +5847,7 @@ func (x *SettleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleResponse.ProtoReflect.Descriptor instead.
 func (*SettleResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{55}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SettleResponse) GetOutcome() *Outcome {
@@ -5547,7 +5874,7 @@ type ReleaseHoldRequest struct {
 
 func (x *ReleaseHoldRequest) Reset() {
 	*x = ReleaseHoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[56]
+	mi := &file_coffer_v1_credit_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5559,7 +5886,7 @@ func (x *ReleaseHoldRequest) String() string {
 func (*ReleaseHoldRequest) ProtoMessage() {}
 
 func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[56]
+	mi := &file_coffer_v1_credit_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5572,7 +5899,7 @@ func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{56}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ReleaseHoldRequest) GetJobId() string {
@@ -5620,7 +5947,7 @@ type ReleaseHoldResponse struct {
 
 func (x *ReleaseHoldResponse) Reset() {
 	*x = ReleaseHoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[57]
+	mi := &file_coffer_v1_credit_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5632,7 +5959,7 @@ func (x *ReleaseHoldResponse) String() string {
 func (*ReleaseHoldResponse) ProtoMessage() {}
 
 func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[57]
+	mi := &file_coffer_v1_credit_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5645,7 +5972,7 @@ func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{57}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ReleaseHoldResponse) GetOutcome() *Outcome {
@@ -5687,7 +6014,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[58]
+	mi := &file_coffer_v1_credit_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5699,7 +6026,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[58]
+	mi := &file_coffer_v1_credit_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5712,7 +6039,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{58}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Job) GetJobId() string {
@@ -5836,7 +6163,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[59]
+	mi := &file_coffer_v1_credit_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5848,7 +6175,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[59]
+	mi := &file_coffer_v1_credit_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5861,7 +6188,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{59}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *GetJobRequest) GetJobId() string {
@@ -5883,7 +6210,7 @@ type GetJobResponse struct {
 
 func (x *GetJobResponse) Reset() {
 	*x = GetJobResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[60]
+	mi := &file_coffer_v1_credit_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5895,7 +6222,7 @@ func (x *GetJobResponse) String() string {
 func (*GetJobResponse) ProtoMessage() {}
 
 func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[60]
+	mi := &file_coffer_v1_credit_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5908,7 +6235,7 @@ func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobResponse.ProtoReflect.Descriptor instead.
 func (*GetJobResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{60}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *GetJobResponse) GetAttempts() []*Job {
@@ -6057,7 +6384,40 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"ofCustomer\"]\n" +
 	"\x14CreateWalletResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xc2\a\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xa2\x05\n" +
+	"\x12SyncPaymentRequest\x12)\n" +
+	"\n" +
+	"payment_id\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x04R\tpaymentId\x12\"\n" +
+	"\x06wallet\x18\x02 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12*\n" +
+	"\famount_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12%\n" +
+	"\bcurrency\x18\x04 \x01(\tB\t\xbaH\x06r\x04\x10\x03(\fR\bcurrency\x12(\n" +
+	"\vprice_minor\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\n" +
+	"priceMinor\x120\n" +
+	"\x0eprice_currency\x18\x06 \x01(\tB\t\xbaH\x06r\x04\x10\x03(\fR\rpriceCurrency\x12$\n" +
+	"\ttax_minor\x18\a \x01(\x03B\a\xbaH\x04\"\x02(\x00R\btaxMinor\x12\x12\n" +
+	"\x04paid\x18\b \x01(\bR\x04paid\x12\x1a\n" +
+	"\binvoiced\x18\t \x01(\bR\binvoiced\x12A\n" +
+	"\treversals\x18\n" +
+	" \x03(\v2\x19.coffer.v1.CreditReversalB\b\xbaH\x05\x92\x01\x02\x10dR\treversals\x126\n" +
+	"\tvalid_for\x18\v \x01(\v2\x19.google.protobuf.DurationR\bvalidFor\x129\n" +
+	"\n" +
+	"start_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12\x1f\n" +
+	"\x06months\x18\r \x01(\rB\a\xbaH\x04*\x02\x18$R\x06months\x12-\n" +
+	"\breplaces\x18\x0e \x03(\tB\x11\xbaH\x0e\x92\x01\v\x10d\"\ar\x05\x10\x01(\x80\x04R\breplaces\x122\n" +
+	"\x11carry_up_to_minor\x18\x0f \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0ecarryUpToMinor\"g\n" +
+	"\x0eCreditReversal\x12\x1a\n" +
+	"\x02id\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x04R\x02id\x12!\n" +
+	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x16\n" +
+	"\x06refund\x18\x03 \x01(\bR\x06refund\"\xc2\x01\n" +
+	"\x13SyncPaymentResponse\x12)\n" +
+	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x18\n" +
+	"\awarning\x18\x03 \x01(\tR\awarning\x12#\n" +
+	"\rgranted_minor\x18\x04 \x01(\x03R\fgrantedMinor\x12%\n" +
+	"\x0ereversed_minor\x18\x05 \x01(\x03R\rreversedMinor\"\xc2\a\n" +
 	"\fGrantRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12*\n" +
@@ -6582,9 +6942,10 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x12JOB_STATE_REJECTED\x10\b\x12\x17\n" +
 	"\x13JOB_STATE_CANCELLED\x10\t\x12\x12\n" +
 	"\x0eJOB_STATE_VOID\x10\n" +
-	"2\x95\x0e\n" +
+	"2\xe3\x0e\n" +
 	"\rCreditService\x12O\n" +
-	"\fCreateWallet\x12\x1e.coffer.v1.CreateWalletRequest\x1a\x1f.coffer.v1.CreateWalletResponse\x12:\n" +
+	"\fCreateWallet\x12\x1e.coffer.v1.CreateWalletRequest\x1a\x1f.coffer.v1.CreateWalletResponse\x12L\n" +
+	"\vSyncPayment\x12\x1d.coffer.v1.SyncPaymentRequest\x1a\x1e.coffer.v1.SyncPaymentResponse\x12:\n" +
 	"\x05Grant\x12\x17.coffer.v1.GrantRequest\x1a\x18.coffer.v1.GrantResponse\x12F\n" +
 	"\tVoidGrant\x12\x1b.coffer.v1.VoidGrantRequest\x1a\x1c.coffer.v1.VoidGrantResponse\x12C\n" +
 	"\bUndoVoid\x12\x1a.coffer.v1.UndoVoidRequest\x1a\x1b.coffer.v1.UndoVoidResponse\x12L\n" +
@@ -6623,7 +6984,7 @@ func file_coffer_v1_credit_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
+var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
 var file_coffer_v1_credit_proto_goTypes = []any{
 	(PlanPeriod)(0),                      // 0: coffer.v1.PlanPeriod
 	(StatementRowKind)(0),                // 1: coffer.v1.StatementRowKind
@@ -6639,231 +7000,240 @@ var file_coffer_v1_credit_proto_goTypes = []any{
 	(*WalletGrant)(nil),                  // 11: coffer.v1.WalletGrant
 	(*CreateWalletRequest)(nil),          // 12: coffer.v1.CreateWalletRequest
 	(*CreateWalletResponse)(nil),         // 13: coffer.v1.CreateWalletResponse
-	(*GrantRequest)(nil),                 // 14: coffer.v1.GrantRequest
-	(*GrantResponse)(nil),                // 15: coffer.v1.GrantResponse
-	(*VoidGrantRequest)(nil),             // 16: coffer.v1.VoidGrantRequest
-	(*VoidGrantResponse)(nil),            // 17: coffer.v1.VoidGrantResponse
-	(*UndoVoidRequest)(nil),              // 18: coffer.v1.UndoVoidRequest
-	(*UndoVoidResponse)(nil),             // 19: coffer.v1.UndoVoidResponse
-	(*UpdateGrantRequest)(nil),           // 20: coffer.v1.UpdateGrantRequest
-	(*UpdateGrantResponse)(nil),          // 21: coffer.v1.UpdateGrantResponse
-	(*SetPlanRequest)(nil),               // 22: coffer.v1.SetPlanRequest
-	(*SetPlanResponse)(nil),              // 23: coffer.v1.SetPlanResponse
-	(*EndPlanRequest)(nil),               // 24: coffer.v1.EndPlanRequest
-	(*EndPlanResponse)(nil),              // 25: coffer.v1.EndPlanResponse
-	(*UpdateWalletRequest)(nil),          // 26: coffer.v1.UpdateWalletRequest
-	(*UpdateWalletResponse)(nil),         // 27: coffer.v1.UpdateWalletResponse
-	(*MergeWalletsRequest)(nil),          // 28: coffer.v1.MergeWalletsRequest
-	(*MergeWalletsResponse)(nil),         // 29: coffer.v1.MergeWalletsResponse
-	(*TransferCreditsRequest)(nil),       // 30: coffer.v1.TransferCreditsRequest
-	(*TransferCreditsResponse)(nil),      // 31: coffer.v1.TransferCreditsResponse
-	(*RedeemCodeRequest)(nil),            // 32: coffer.v1.RedeemCodeRequest
-	(*RedeemCodeResponse)(nil),           // 33: coffer.v1.RedeemCodeResponse
-	(*SellGiftCardRequest)(nil),          // 34: coffer.v1.SellGiftCardRequest
-	(*SellGiftCardResponse)(nil),         // 35: coffer.v1.SellGiftCardResponse
-	(*ExtendGiftCardRequest)(nil),        // 36: coffer.v1.ExtendGiftCardRequest
-	(*ExtendGiftCardResponse)(nil),       // 37: coffer.v1.ExtendGiftCardResponse
-	(*ReplaceGiftCardRequest)(nil),       // 38: coffer.v1.ReplaceGiftCardRequest
-	(*ReplaceGiftCardResponse)(nil),      // 39: coffer.v1.ReplaceGiftCardResponse
-	(*GetWalletRequest)(nil),             // 40: coffer.v1.GetWalletRequest
-	(*GetWalletResponse)(nil),            // 41: coffer.v1.GetWalletResponse
-	(*WalletLifetime)(nil),               // 42: coffer.v1.WalletLifetime
-	(*ListWalletsRequest)(nil),           // 43: coffer.v1.ListWalletsRequest
-	(*ListWalletsResponse)(nil),          // 44: coffer.v1.ListWalletsResponse
-	(*StatementRequest)(nil),             // 45: coffer.v1.StatementRequest
-	(*StatementResponse)(nil),            // 46: coffer.v1.StatementResponse
-	(*StatementDay)(nil),                 // 47: coffer.v1.StatementDay
-	(*StatementTotal)(nil),               // 48: coffer.v1.StatementTotal
-	(*StatementRow)(nil),                 // 49: coffer.v1.StatementRow
-	(*ChargeRequest)(nil),                // 50: coffer.v1.ChargeRequest
-	(*ChargeResponse)(nil),               // 51: coffer.v1.ChargeResponse
-	(*RefundRequest)(nil),                // 52: coffer.v1.RefundRequest
-	(*RefundResponse)(nil),               // 53: coffer.v1.RefundResponse
-	(*CreditServiceReclaimRequest)(nil),  // 54: coffer.v1.CreditServiceReclaimRequest
-	(*CreditServiceReclaimResponse)(nil), // 55: coffer.v1.CreditServiceReclaimResponse
-	(*HoldRequest)(nil),                  // 56: coffer.v1.HoldRequest
-	(*HoldResponse)(nil),                 // 57: coffer.v1.HoldResponse
-	(*SettleRequest)(nil),                // 58: coffer.v1.SettleRequest
-	(*SettleResponse)(nil),               // 59: coffer.v1.SettleResponse
-	(*ReleaseHoldRequest)(nil),           // 60: coffer.v1.ReleaseHoldRequest
-	(*ReleaseHoldResponse)(nil),          // 61: coffer.v1.ReleaseHoldResponse
-	(*Job)(nil),                          // 62: coffer.v1.Job
-	(*GetJobRequest)(nil),                // 63: coffer.v1.GetJobRequest
-	(*GetJobResponse)(nil),               // 64: coffer.v1.GetJobResponse
-	nil,                                  // 65: coffer.v1.GrantRequest.AttributesEntry
-	nil,                                  // 66: coffer.v1.RedeemCodeRequest.AttributesEntry
-	nil,                                  // 67: coffer.v1.StatementRequest.WhereEntry
-	nil,                                  // 68: coffer.v1.StatementRow.AttributesEntry
-	nil,                                  // 69: coffer.v1.ChargeRequest.AttributesEntry
-	nil,                                  // 70: coffer.v1.HoldRequest.AttributesEntry
-	nil,                                  // 71: coffer.v1.SettleRequest.AttributesEntry
-	(*OverCommit)(nil),                   // 72: coffer.v1.OverCommit
-	(LateCommit)(0),                      // 73: coffer.v1.LateCommit
-	(*durationpb.Duration)(nil),          // 74: google.protobuf.Duration
-	(BudgetState)(0),                     // 75: coffer.v1.BudgetState
-	(*timestamppb.Timestamp)(nil),        // 76: google.protobuf.Timestamp
-	(Availability)(0),                    // 77: coffer.v1.Availability
-	(*BudgetLimits)(nil),                 // 78: coffer.v1.BudgetLimits
-	(*ModelUsage)(nil),                   // 79: coffer.v1.ModelUsage
-	(EntryType)(0),                       // 80: coffer.v1.EntryType
-	(*GrantShare)(nil),                   // 81: coffer.v1.GrantShare
-	(*Outcome)(nil),                      // 82: coffer.v1.Outcome
-	(*Receipt)(nil),                      // 83: coffer.v1.Receipt
-	(*TimelineEvent)(nil),                // 84: coffer.v1.TimelineEvent
+	(*SyncPaymentRequest)(nil),           // 14: coffer.v1.SyncPaymentRequest
+	(*CreditReversal)(nil),               // 15: coffer.v1.CreditReversal
+	(*SyncPaymentResponse)(nil),          // 16: coffer.v1.SyncPaymentResponse
+	(*GrantRequest)(nil),                 // 17: coffer.v1.GrantRequest
+	(*GrantResponse)(nil),                // 18: coffer.v1.GrantResponse
+	(*VoidGrantRequest)(nil),             // 19: coffer.v1.VoidGrantRequest
+	(*VoidGrantResponse)(nil),            // 20: coffer.v1.VoidGrantResponse
+	(*UndoVoidRequest)(nil),              // 21: coffer.v1.UndoVoidRequest
+	(*UndoVoidResponse)(nil),             // 22: coffer.v1.UndoVoidResponse
+	(*UpdateGrantRequest)(nil),           // 23: coffer.v1.UpdateGrantRequest
+	(*UpdateGrantResponse)(nil),          // 24: coffer.v1.UpdateGrantResponse
+	(*SetPlanRequest)(nil),               // 25: coffer.v1.SetPlanRequest
+	(*SetPlanResponse)(nil),              // 26: coffer.v1.SetPlanResponse
+	(*EndPlanRequest)(nil),               // 27: coffer.v1.EndPlanRequest
+	(*EndPlanResponse)(nil),              // 28: coffer.v1.EndPlanResponse
+	(*UpdateWalletRequest)(nil),          // 29: coffer.v1.UpdateWalletRequest
+	(*UpdateWalletResponse)(nil),         // 30: coffer.v1.UpdateWalletResponse
+	(*MergeWalletsRequest)(nil),          // 31: coffer.v1.MergeWalletsRequest
+	(*MergeWalletsResponse)(nil),         // 32: coffer.v1.MergeWalletsResponse
+	(*TransferCreditsRequest)(nil),       // 33: coffer.v1.TransferCreditsRequest
+	(*TransferCreditsResponse)(nil),      // 34: coffer.v1.TransferCreditsResponse
+	(*RedeemCodeRequest)(nil),            // 35: coffer.v1.RedeemCodeRequest
+	(*RedeemCodeResponse)(nil),           // 36: coffer.v1.RedeemCodeResponse
+	(*SellGiftCardRequest)(nil),          // 37: coffer.v1.SellGiftCardRequest
+	(*SellGiftCardResponse)(nil),         // 38: coffer.v1.SellGiftCardResponse
+	(*ExtendGiftCardRequest)(nil),        // 39: coffer.v1.ExtendGiftCardRequest
+	(*ExtendGiftCardResponse)(nil),       // 40: coffer.v1.ExtendGiftCardResponse
+	(*ReplaceGiftCardRequest)(nil),       // 41: coffer.v1.ReplaceGiftCardRequest
+	(*ReplaceGiftCardResponse)(nil),      // 42: coffer.v1.ReplaceGiftCardResponse
+	(*GetWalletRequest)(nil),             // 43: coffer.v1.GetWalletRequest
+	(*GetWalletResponse)(nil),            // 44: coffer.v1.GetWalletResponse
+	(*WalletLifetime)(nil),               // 45: coffer.v1.WalletLifetime
+	(*ListWalletsRequest)(nil),           // 46: coffer.v1.ListWalletsRequest
+	(*ListWalletsResponse)(nil),          // 47: coffer.v1.ListWalletsResponse
+	(*StatementRequest)(nil),             // 48: coffer.v1.StatementRequest
+	(*StatementResponse)(nil),            // 49: coffer.v1.StatementResponse
+	(*StatementDay)(nil),                 // 50: coffer.v1.StatementDay
+	(*StatementTotal)(nil),               // 51: coffer.v1.StatementTotal
+	(*StatementRow)(nil),                 // 52: coffer.v1.StatementRow
+	(*ChargeRequest)(nil),                // 53: coffer.v1.ChargeRequest
+	(*ChargeResponse)(nil),               // 54: coffer.v1.ChargeResponse
+	(*RefundRequest)(nil),                // 55: coffer.v1.RefundRequest
+	(*RefundResponse)(nil),               // 56: coffer.v1.RefundResponse
+	(*CreditServiceReclaimRequest)(nil),  // 57: coffer.v1.CreditServiceReclaimRequest
+	(*CreditServiceReclaimResponse)(nil), // 58: coffer.v1.CreditServiceReclaimResponse
+	(*HoldRequest)(nil),                  // 59: coffer.v1.HoldRequest
+	(*HoldResponse)(nil),                 // 60: coffer.v1.HoldResponse
+	(*SettleRequest)(nil),                // 61: coffer.v1.SettleRequest
+	(*SettleResponse)(nil),               // 62: coffer.v1.SettleResponse
+	(*ReleaseHoldRequest)(nil),           // 63: coffer.v1.ReleaseHoldRequest
+	(*ReleaseHoldResponse)(nil),          // 64: coffer.v1.ReleaseHoldResponse
+	(*Job)(nil),                          // 65: coffer.v1.Job
+	(*GetJobRequest)(nil),                // 66: coffer.v1.GetJobRequest
+	(*GetJobResponse)(nil),               // 67: coffer.v1.GetJobResponse
+	nil,                                  // 68: coffer.v1.GrantRequest.AttributesEntry
+	nil,                                  // 69: coffer.v1.RedeemCodeRequest.AttributesEntry
+	nil,                                  // 70: coffer.v1.StatementRequest.WhereEntry
+	nil,                                  // 71: coffer.v1.StatementRow.AttributesEntry
+	nil,                                  // 72: coffer.v1.ChargeRequest.AttributesEntry
+	nil,                                  // 73: coffer.v1.HoldRequest.AttributesEntry
+	nil,                                  // 74: coffer.v1.SettleRequest.AttributesEntry
+	(*OverCommit)(nil),                   // 75: coffer.v1.OverCommit
+	(LateCommit)(0),                      // 76: coffer.v1.LateCommit
+	(*durationpb.Duration)(nil),          // 77: google.protobuf.Duration
+	(BudgetState)(0),                     // 78: coffer.v1.BudgetState
+	(*timestamppb.Timestamp)(nil),        // 79: google.protobuf.Timestamp
+	(Availability)(0),                    // 80: coffer.v1.Availability
+	(*BudgetLimits)(nil),                 // 81: coffer.v1.BudgetLimits
+	(*ModelUsage)(nil),                   // 82: coffer.v1.ModelUsage
+	(EntryType)(0),                       // 83: coffer.v1.EntryType
+	(*GrantShare)(nil),                   // 84: coffer.v1.GrantShare
+	(*Outcome)(nil),                      // 85: coffer.v1.Outcome
+	(*Receipt)(nil),                      // 86: coffer.v1.Receipt
+	(*TimelineEvent)(nil),                // 87: coffer.v1.TimelineEvent
 }
 var file_coffer_v1_credit_proto_depIdxs = []int32{
-	72,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	73,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
-	74,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
-	74,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
-	75,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
+	75,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
+	76,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
+	77,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	77,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
+	78,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
 	4,   // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
-	76,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
+	79,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
 	11,  // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
 	9,   // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
 	10,  // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
-	76,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
+	79,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
 	8,   // 11: coffer.v1.Wallet.packs:type_name -> coffer.v1.WalletPack
-	77,  // 12: coffer.v1.Wallet.availability:type_name -> coffer.v1.Availability
+	80,  // 12: coffer.v1.Wallet.availability:type_name -> coffer.v1.Availability
 	7,   // 13: coffer.v1.Wallet.card:type_name -> coffer.v1.WalletCard
-	76,  // 14: coffer.v1.WalletPack.start_time:type_name -> google.protobuf.Timestamp
+	79,  // 14: coffer.v1.WalletPack.start_time:type_name -> google.protobuf.Timestamp
 	0,   // 15: coffer.v1.WalletPlan.period:type_name -> coffer.v1.PlanPeriod
-	76,  // 16: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
-	76,  // 17: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
-	76,  // 18: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
-	76,  // 19: coffer.v1.WalletPlan.short_period_end_time:type_name -> google.protobuf.Timestamp
-	76,  // 20: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
-	76,  // 21: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
-	76,  // 22: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
+	79,  // 16: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
+	79,  // 17: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
+	79,  // 18: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
+	79,  // 19: coffer.v1.WalletPlan.short_period_end_time:type_name -> google.protobuf.Timestamp
+	79,  // 20: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
+	79,  // 21: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
+	79,  // 22: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
 	4,   // 23: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
 	6,   // 24: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	74,  // 25: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
-	76,  // 26: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
-	76,  // 27: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	74,  // 28: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
-	65,  // 29: coffer.v1.GrantRequest.attributes:type_name -> coffer.v1.GrantRequest.AttributesEntry
-	6,   // 30: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
-	6,   // 31: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	6,   // 32: coffer.v1.UndoVoidResponse.wallet:type_name -> coffer.v1.Wallet
-	76,  // 33: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	6,   // 34: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	0,   // 35: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
-	76,  // 36: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
-	76,  // 37: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
-	6,   // 38: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	6,   // 39: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	72,  // 40: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
-	73,  // 41: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
-	74,  // 42: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
-	74,  // 43: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
-	78,  // 44: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
-	5,   // 45: coffer.v1.UpdateWalletRequest.more_alerts:type_name -> coffer.v1.WalletAlerts
-	6,   // 46: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	6,   // 47: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
-	6,   // 48: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
-	66,  // 49: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
-	76,  // 50: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
-	74,  // 51: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
-	74,  // 52: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
-	6,   // 53: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
-	76,  // 54: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	74,  // 55: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
-	74,  // 56: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
-	6,   // 57: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	76,  // 58: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	6,   // 59: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	6,   // 60: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	6,   // 61: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	42,  // 62: coffer.v1.GetWalletResponse.lifetime:type_name -> coffer.v1.WalletLifetime
-	6,   // 63: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
-	76,  // 64: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
-	76,  // 65: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	67,  // 66: coffer.v1.StatementRequest.where:type_name -> coffer.v1.StatementRequest.WhereEntry
-	76,  // 67: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
-	76,  // 68: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	49,  // 69: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
-	48,  // 70: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
-	47,  // 71: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
-	79,  // 72: coffer.v1.StatementTotal.usage:type_name -> coffer.v1.ModelUsage
-	76,  // 73: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
-	80,  // 74: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
-	81,  // 75: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
-	68,  // 76: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
-	1,   // 77: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
-	79,  // 78: coffer.v1.StatementRow.usage:type_name -> coffer.v1.ModelUsage
-	69,  // 79: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
-	79,  // 80: coffer.v1.ChargeRequest.usage:type_name -> coffer.v1.ModelUsage
-	82,  // 81: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
-	82,  // 82: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
-	82,  // 83: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	74,  // 84: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
-	70,  // 85: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
-	82,  // 86: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
-	79,  // 87: coffer.v1.SettleRequest.usage:type_name -> coffer.v1.ModelUsage
-	2,   // 88: coffer.v1.SettleRequest.stage:type_name -> coffer.v1.ChargeStage
-	71,  // 89: coffer.v1.SettleRequest.attributes:type_name -> coffer.v1.SettleRequest.AttributesEntry
-	82,  // 90: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
-	82,  // 91: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
-	3,   // 92: coffer.v1.Job.state:type_name -> coffer.v1.JobState
-	76,  // 93: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
-	76,  // 94: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
-	83,  // 95: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
-	2,   // 96: coffer.v1.Job.stage:type_name -> coffer.v1.ChargeStage
-	62,  // 97: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
-	84,  // 98: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	12,  // 99: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
-	14,  // 100: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
-	16,  // 101: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
-	18,  // 102: coffer.v1.CreditService.UndoVoid:input_type -> coffer.v1.UndoVoidRequest
-	20,  // 103: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
-	22,  // 104: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
-	24,  // 105: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
-	26,  // 106: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
-	28,  // 107: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
-	30,  // 108: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
-	32,  // 109: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
-	34,  // 110: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
-	36,  // 111: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
-	38,  // 112: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
-	40,  // 113: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
-	43,  // 114: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
-	45,  // 115: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
-	50,  // 116: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
-	52,  // 117: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
-	54,  // 118: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
-	56,  // 119: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
-	58,  // 120: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
-	60,  // 121: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
-	63,  // 122: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
-	13,  // 123: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
-	15,  // 124: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
-	17,  // 125: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
-	19,  // 126: coffer.v1.CreditService.UndoVoid:output_type -> coffer.v1.UndoVoidResponse
-	21,  // 127: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
-	23,  // 128: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
-	25,  // 129: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
-	27,  // 130: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
-	29,  // 131: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
-	31,  // 132: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
-	33,  // 133: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
-	35,  // 134: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
-	37,  // 135: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
-	39,  // 136: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
-	41,  // 137: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
-	44,  // 138: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
-	46,  // 139: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
-	51,  // 140: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
-	53,  // 141: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
-	55,  // 142: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
-	57,  // 143: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
-	59,  // 144: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
-	61,  // 145: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
-	64,  // 146: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
-	123, // [123:147] is the sub-list for method output_type
-	99,  // [99:123] is the sub-list for method input_type
-	99,  // [99:99] is the sub-list for extension type_name
-	99,  // [99:99] is the sub-list for extension extendee
-	0,   // [0:99] is the sub-list for field type_name
+	15,  // 25: coffer.v1.SyncPaymentRequest.reversals:type_name -> coffer.v1.CreditReversal
+	77,  // 26: coffer.v1.SyncPaymentRequest.valid_for:type_name -> google.protobuf.Duration
+	79,  // 27: coffer.v1.SyncPaymentRequest.start_time:type_name -> google.protobuf.Timestamp
+	6,   // 28: coffer.v1.SyncPaymentResponse.wallet:type_name -> coffer.v1.Wallet
+	77,  // 29: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
+	79,  // 30: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
+	79,  // 31: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	77,  // 32: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
+	68,  // 33: coffer.v1.GrantRequest.attributes:type_name -> coffer.v1.GrantRequest.AttributesEntry
+	6,   // 34: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 35: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 36: coffer.v1.UndoVoidResponse.wallet:type_name -> coffer.v1.Wallet
+	79,  // 37: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	6,   // 38: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	0,   // 39: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
+	79,  // 40: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
+	79,  // 41: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
+	6,   // 42: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 43: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	75,  // 44: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
+	76,  // 45: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
+	77,  // 46: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
+	77,  // 47: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
+	81,  // 48: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
+	5,   // 49: coffer.v1.UpdateWalletRequest.more_alerts:type_name -> coffer.v1.WalletAlerts
+	6,   // 50: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 51: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 52: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
+	69,  // 53: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
+	79,  // 54: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
+	77,  // 55: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
+	77,  // 56: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
+	6,   // 57: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
+	79,  // 58: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	77,  // 59: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
+	77,  // 60: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
+	6,   // 61: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	79,  // 62: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	6,   // 63: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 64: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	6,   // 65: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	45,  // 66: coffer.v1.GetWalletResponse.lifetime:type_name -> coffer.v1.WalletLifetime
+	6,   // 67: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
+	79,  // 68: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
+	79,  // 69: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	70,  // 70: coffer.v1.StatementRequest.where:type_name -> coffer.v1.StatementRequest.WhereEntry
+	79,  // 71: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
+	79,  // 72: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	52,  // 73: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
+	51,  // 74: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
+	50,  // 75: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
+	82,  // 76: coffer.v1.StatementTotal.usage:type_name -> coffer.v1.ModelUsage
+	79,  // 77: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
+	83,  // 78: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
+	84,  // 79: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
+	71,  // 80: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
+	1,   // 81: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
+	82,  // 82: coffer.v1.StatementRow.usage:type_name -> coffer.v1.ModelUsage
+	72,  // 83: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
+	82,  // 84: coffer.v1.ChargeRequest.usage:type_name -> coffer.v1.ModelUsage
+	85,  // 85: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
+	85,  // 86: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
+	85,  // 87: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	77,  // 88: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
+	73,  // 89: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
+	85,  // 90: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
+	82,  // 91: coffer.v1.SettleRequest.usage:type_name -> coffer.v1.ModelUsage
+	2,   // 92: coffer.v1.SettleRequest.stage:type_name -> coffer.v1.ChargeStage
+	74,  // 93: coffer.v1.SettleRequest.attributes:type_name -> coffer.v1.SettleRequest.AttributesEntry
+	85,  // 94: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
+	85,  // 95: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
+	3,   // 96: coffer.v1.Job.state:type_name -> coffer.v1.JobState
+	79,  // 97: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
+	79,  // 98: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
+	86,  // 99: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
+	2,   // 100: coffer.v1.Job.stage:type_name -> coffer.v1.ChargeStage
+	65,  // 101: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
+	87,  // 102: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	12,  // 103: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
+	14,  // 104: coffer.v1.CreditService.SyncPayment:input_type -> coffer.v1.SyncPaymentRequest
+	17,  // 105: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
+	19,  // 106: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
+	21,  // 107: coffer.v1.CreditService.UndoVoid:input_type -> coffer.v1.UndoVoidRequest
+	23,  // 108: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
+	25,  // 109: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
+	27,  // 110: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
+	29,  // 111: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
+	31,  // 112: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
+	33,  // 113: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
+	35,  // 114: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
+	37,  // 115: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
+	39,  // 116: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
+	41,  // 117: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
+	43,  // 118: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
+	46,  // 119: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
+	48,  // 120: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
+	53,  // 121: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
+	55,  // 122: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
+	57,  // 123: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
+	59,  // 124: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
+	61,  // 125: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
+	63,  // 126: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
+	66,  // 127: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
+	13,  // 128: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
+	16,  // 129: coffer.v1.CreditService.SyncPayment:output_type -> coffer.v1.SyncPaymentResponse
+	18,  // 130: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
+	20,  // 131: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
+	22,  // 132: coffer.v1.CreditService.UndoVoid:output_type -> coffer.v1.UndoVoidResponse
+	24,  // 133: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
+	26,  // 134: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
+	28,  // 135: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
+	30,  // 136: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
+	32,  // 137: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
+	34,  // 138: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
+	36,  // 139: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
+	38,  // 140: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
+	40,  // 141: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
+	42,  // 142: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
+	44,  // 143: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
+	47,  // 144: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
+	49,  // 145: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
+	54,  // 146: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
+	56,  // 147: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
+	58,  // 148: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
+	60,  // 149: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
+	62,  // 150: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
+	64,  // 151: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
+	67,  // 152: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
+	128, // [128:153] is the sub-list for method output_type
+	103, // [103:128] is the sub-list for method input_type
+	103, // [103:103] is the sub-list for extension type_name
+	103, // [103:103] is the sub-list for extension extendee
+	0,   // [0:103] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_credit_proto_init() }
@@ -6874,22 +7244,22 @@ func file_coffer_v1_credit_proto_init() {
 	file_coffer_v1_budget_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_credit_proto_msgTypes[0].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[10].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[12].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[14].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[18].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[22].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[30].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[41].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[46].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[54].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[13].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[15].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[17].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[21].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[25].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[33].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[44].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[49].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[57].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_credit_proto_rawDesc), len(file_coffer_v1_credit_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   68,
+			NumMessages:   71,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

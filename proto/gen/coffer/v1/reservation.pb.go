@@ -291,7 +291,9 @@ type HoldCartResponse struct {
 	// Set if the order belongs to this other region. Send the call there.
 	Region string `protobuf:"bytes,13,opt,name=region,proto3" json:"region,omitempty"`
 	// Up to five automatic discounts that the cart would get with a little more, nearest first. Only PriceCart lists them.
-	NearMisses    []*NearMiss `protobuf:"bytes,14,rep,name=near_misses,json=nearMisses,proto3" json:"near_misses,omitempty"`
+	NearMisses []*NearMiss `protobuf:"bytes,14,rep,name=near_misses,json=nearMisses,proto3" json:"near_misses,omitempty"`
+	// With what_if, a remark for each automatic campaign that did not apply or cannot pay.
+	Remarks       []*CampaignRemark `protobuf:"bytes,15,rep,name=remarks,proto3" json:"remarks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -420,6 +422,13 @@ func (x *HoldCartResponse) GetRegion() string {
 func (x *HoldCartResponse) GetNearMisses() []*NearMiss {
 	if x != nil {
 		return x.NearMisses
+	}
+	return nil
+}
+
+func (x *HoldCartResponse) GetRemarks() []*CampaignRemark {
+	if x != nil {
+		return x.Remarks
 	}
 	return nil
 }
@@ -2501,7 +2510,10 @@ type PaidOrder struct {
 	// What a person has given up collecting.
 	WrittenOffMinor int64 `protobuf:"varint,12,opt,name=written_off_minor,json=writtenOffMinor,proto3" json:"written_off_minor,omitempty"`
 	// The order's attribute email, if it has one.
-	Email         string `protobuf:"bytes,13,opt,name=email,proto3" json:"email,omitempty"`
+	Email string `protobuf:"bytes,13,opt,name=email,proto3" json:"email,omitempty"`
+	// What the goods that the customer has kept cost after discounts, without stated tax, shipping and bought gift cards.
+	// Unset if the order has no priced lines.
+	GoodsMinor    *int64 `protobuf:"varint,14,opt,name=goods_minor,json=goodsMinor,proto3,oneof" json:"goods_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2625,6 +2637,13 @@ func (x *PaidOrder) GetEmail() string {
 		return x.Email
 	}
 	return ""
+}
+
+func (x *PaidOrder) GetGoodsMinor() int64 {
+	if x != nil && x.GoodsMinor != nil {
+		return *x.GoodsMinor
+	}
+	return 0
 }
 
 type ListOrdersToCollectRequest struct {
@@ -6927,7 +6946,7 @@ var File_coffer_v1_reservation_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x14coffer/v1/cart.proto\x1a\x16coffer/v1/credit.proto\x1a\x18coffer/v1/discount.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbd\x04\n" +
+	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x14coffer/v1/cart.proto\x1a\x16coffer/v1/credit.proto\x1a\x18coffer/v1/discount.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf2\x04\n" +
 	"\x10HoldCartResponse\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x1b\n" +
@@ -6946,7 +6965,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x04hold\x18\f \x01(\v2\x1b.coffer.v1.HoldOrderRequestR\x04hold\x12\x16\n" +
 	"\x06region\x18\r \x01(\tR\x06region\x124\n" +
 	"\vnear_misses\x18\x0e \x03(\v2\x13.coffer.v1.NearMissR\n" +
-	"nearMisses\"\xc1\x05\n" +
+	"nearMisses\x123\n" +
+	"\aremarks\x18\x0f \x03(\v2\x19.coffer.v1.CampaignRemarkR\aremarks\"\xc1\x05\n" +
 	"\x10HoldOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12\x1a\n" +
@@ -7154,7 +7174,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x12ListOrdersResponse\x12,\n" +
 	"\x06orders\x18\x01 \x03(\v2\x14.coffer.v1.PaidOrderR\x06orders\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageTokenJ\x04\b\x03\x10\x04R\n" +
-	"incomplete\"\xe3\x03\n" +
+	"incomplete\"\x99\x04\n" +
 	"\tPaidOrder\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x125\n" +
 	"\bpay_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\apayTime\x12\x1a\n" +
@@ -7172,7 +7192,10 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	" \x01(\x03R\towedMinor\x12(\n" +
 	"\x10to_collect_minor\x18\v \x01(\x03R\x0etoCollectMinor\x12*\n" +
 	"\x11written_off_minor\x18\f \x01(\x03R\x0fwrittenOffMinor\x12\x14\n" +
-	"\x05email\x18\r \x01(\tR\x05email\"l\n" +
+	"\x05email\x18\r \x01(\tR\x05email\x12$\n" +
+	"\vgoods_minor\x18\x0e \x01(\x03H\x00R\n" +
+	"goodsMinor\x88\x01\x01B\x0e\n" +
+	"\f_goods_minor\"l\n" +
 	"\x1aListOrdersToCollectRequest\x12%\n" +
 	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
@@ -7723,46 +7746,47 @@ var file_coffer_v1_reservation_proto_goTypes = []any{
 	(*CartLinePrice)(nil),               // 84: coffer.v1.CartLinePrice
 	(*timestamppb.Timestamp)(nil),       // 85: google.protobuf.Timestamp
 	(*NearMiss)(nil),                    // 86: coffer.v1.NearMiss
-	(*durationpb.Duration)(nil),         // 87: google.protobuf.Duration
-	(CodeType)(0),                       // 88: coffer.v1.CodeType
-	(ReversalWallets)(0),                // 89: coffer.v1.ReversalWallets
-	(OrderVerdict)(0),                   // 90: coffer.v1.OrderVerdict
-	(ReservationState)(0),               // 91: coffer.v1.ReservationState
-	(Rounding)(0),                       // 92: coffer.v1.Rounding
-	(*QuoteFunder)(nil),                 // 93: coffer.v1.QuoteFunder
-	(*Outcome)(nil),                     // 94: coffer.v1.Outcome
-	(Operation)(0),                      // 95: coffer.v1.Operation
-	(*ErrorDetail)(nil),                 // 96: coffer.v1.ErrorDetail
-	(*Reservation)(nil),                 // 97: coffer.v1.Reservation
-	(*Job)(nil),                         // 98: coffer.v1.Job
-	(*ChargeRequest)(nil),               // 99: coffer.v1.ChargeRequest
-	(*RefundRequest)(nil),               // 100: coffer.v1.RefundRequest
-	(*CreditServiceReclaimRequest)(nil), // 101: coffer.v1.CreditServiceReclaimRequest
-	(*HoldRequest)(nil),                 // 102: coffer.v1.HoldRequest
-	(*SettleRequest)(nil),               // 103: coffer.v1.SettleRequest
-	(*ReleaseHoldRequest)(nil),          // 104: coffer.v1.ReleaseHoldRequest
-	(*HoldCartRequest)(nil),             // 105: coffer.v1.HoldCartRequest
-	(*FundBudgetRequest)(nil),           // 106: coffer.v1.FundBudgetRequest
-	(*DefundBudgetRequest)(nil),         // 107: coffer.v1.DefundBudgetRequest
-	(*FreezeBudgetRequest)(nil),         // 108: coffer.v1.FreezeBudgetRequest
-	(*UnfreezeBudgetRequest)(nil),       // 109: coffer.v1.UnfreezeBudgetRequest
-	(*CloseBudgetRequest)(nil),          // 110: coffer.v1.CloseBudgetRequest
-	(*ReshardBudgetRequest)(nil),        // 111: coffer.v1.ReshardBudgetRequest
-	(*UpdateBudgetRequest)(nil),         // 112: coffer.v1.UpdateBudgetRequest
-	(*GrantRequest)(nil),                // 113: coffer.v1.GrantRequest
-	(*VoidGrantRequest)(nil),            // 114: coffer.v1.VoidGrantRequest
-	(*UpdateGrantRequest)(nil),          // 115: coffer.v1.UpdateGrantRequest
-	(*SetPlanRequest)(nil),              // 116: coffer.v1.SetPlanRequest
-	(*EndPlanRequest)(nil),              // 117: coffer.v1.EndPlanRequest
-	(*UpdateWalletRequest)(nil),         // 118: coffer.v1.UpdateWalletRequest
-	(*MergeWalletsRequest)(nil),         // 119: coffer.v1.MergeWalletsRequest
-	(*ExtendGiftCardRequest)(nil),       // 120: coffer.v1.ExtendGiftCardRequest
-	(*TransferCreditsRequest)(nil),      // 121: coffer.v1.TransferCreditsRequest
-	(*UndoVoidRequest)(nil),             // 122: coffer.v1.UndoVoidRequest
-	(*Budget)(nil),                      // 123: coffer.v1.Budget
-	(*Event)(nil),                       // 124: coffer.v1.Event
-	(*Wallet)(nil),                      // 125: coffer.v1.Wallet
-	(*LimitUsage)(nil),                  // 126: coffer.v1.LimitUsage
+	(*CampaignRemark)(nil),              // 87: coffer.v1.CampaignRemark
+	(*durationpb.Duration)(nil),         // 88: google.protobuf.Duration
+	(CodeType)(0),                       // 89: coffer.v1.CodeType
+	(ReversalWallets)(0),                // 90: coffer.v1.ReversalWallets
+	(OrderVerdict)(0),                   // 91: coffer.v1.OrderVerdict
+	(ReservationState)(0),               // 92: coffer.v1.ReservationState
+	(Rounding)(0),                       // 93: coffer.v1.Rounding
+	(*QuoteFunder)(nil),                 // 94: coffer.v1.QuoteFunder
+	(*Outcome)(nil),                     // 95: coffer.v1.Outcome
+	(Operation)(0),                      // 96: coffer.v1.Operation
+	(*ErrorDetail)(nil),                 // 97: coffer.v1.ErrorDetail
+	(*Reservation)(nil),                 // 98: coffer.v1.Reservation
+	(*Job)(nil),                         // 99: coffer.v1.Job
+	(*ChargeRequest)(nil),               // 100: coffer.v1.ChargeRequest
+	(*RefundRequest)(nil),               // 101: coffer.v1.RefundRequest
+	(*CreditServiceReclaimRequest)(nil), // 102: coffer.v1.CreditServiceReclaimRequest
+	(*HoldRequest)(nil),                 // 103: coffer.v1.HoldRequest
+	(*SettleRequest)(nil),               // 104: coffer.v1.SettleRequest
+	(*ReleaseHoldRequest)(nil),          // 105: coffer.v1.ReleaseHoldRequest
+	(*HoldCartRequest)(nil),             // 106: coffer.v1.HoldCartRequest
+	(*FundBudgetRequest)(nil),           // 107: coffer.v1.FundBudgetRequest
+	(*DefundBudgetRequest)(nil),         // 108: coffer.v1.DefundBudgetRequest
+	(*FreezeBudgetRequest)(nil),         // 109: coffer.v1.FreezeBudgetRequest
+	(*UnfreezeBudgetRequest)(nil),       // 110: coffer.v1.UnfreezeBudgetRequest
+	(*CloseBudgetRequest)(nil),          // 111: coffer.v1.CloseBudgetRequest
+	(*ReshardBudgetRequest)(nil),        // 112: coffer.v1.ReshardBudgetRequest
+	(*UpdateBudgetRequest)(nil),         // 113: coffer.v1.UpdateBudgetRequest
+	(*GrantRequest)(nil),                // 114: coffer.v1.GrantRequest
+	(*VoidGrantRequest)(nil),            // 115: coffer.v1.VoidGrantRequest
+	(*UpdateGrantRequest)(nil),          // 116: coffer.v1.UpdateGrantRequest
+	(*SetPlanRequest)(nil),              // 117: coffer.v1.SetPlanRequest
+	(*EndPlanRequest)(nil),              // 118: coffer.v1.EndPlanRequest
+	(*UpdateWalletRequest)(nil),         // 119: coffer.v1.UpdateWalletRequest
+	(*MergeWalletsRequest)(nil),         // 120: coffer.v1.MergeWalletsRequest
+	(*ExtendGiftCardRequest)(nil),       // 121: coffer.v1.ExtendGiftCardRequest
+	(*TransferCreditsRequest)(nil),      // 122: coffer.v1.TransferCreditsRequest
+	(*UndoVoidRequest)(nil),             // 123: coffer.v1.UndoVoidRequest
+	(*Budget)(nil),                      // 124: coffer.v1.Budget
+	(*Event)(nil),                       // 125: coffer.v1.Event
+	(*Wallet)(nil),                      // 126: coffer.v1.Wallet
+	(*LimitUsage)(nil),                  // 127: coffer.v1.LimitUsage
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	82,  // 0: coffer.v1.HoldCartResponse.applied:type_name -> coffer.v1.AppliedBenefit
@@ -7771,200 +7795,201 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	85,  // 3: coffer.v1.HoldCartResponse.expire_time:type_name -> google.protobuf.Timestamp
 	5,   // 4: coffer.v1.HoldCartResponse.hold:type_name -> coffer.v1.HoldOrderRequest
 	86,  // 5: coffer.v1.HoldCartResponse.near_misses:type_name -> coffer.v1.NearMiss
-	7,   // 6: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
-	87,  // 7: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
-	75,  // 8: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
-	6,   // 9: coffer.v1.HoldOrderRequest.lines:type_name -> coffer.v1.PricedLine
-	37,  // 10: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
-	88,  // 11: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
-	34,  // 12: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
-	76,  // 13: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
-	85,  // 14: coffer.v1.CommitOrderRequest.collect_by_time:type_name -> google.protobuf.Timestamp
-	34,  // 15: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
-	34,  // 16: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
-	49,  // 17: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
-	77,  // 18: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	34,  // 19: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
-	89,  // 20: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
-	34,  // 21: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
-	0,   // 22: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
-	19,  // 23: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
-	18,  // 24: coffer.v1.OrderRefund.returned:type_name -> coffer.v1.OrderReturn
-	49,  // 25: coffer.v1.OrderReturn.lines:type_name -> coffer.v1.RefundLine
-	34,  // 26: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
-	1,   // 27: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
-	17,  // 28: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
-	33,  // 29: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
-	22,  // 30: coffer.v1.GetOrderResponse.lines:type_name -> coffer.v1.PricedLineShares
-	23,  // 31: coffer.v1.GetOrderResponse.store_credits:type_name -> coffer.v1.StoreCredit
-	6,   // 32: coffer.v1.PricedLineShares.line:type_name -> coffer.v1.PricedLine
-	78,  // 33: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
-	26,  // 34: coffer.v1.ListOrdersResponse.orders:type_name -> coffer.v1.PaidOrder
-	85,  // 35: coffer.v1.PaidOrder.pay_time:type_name -> google.protobuf.Timestamp
-	90,  // 36: coffer.v1.PaidOrder.verdict:type_name -> coffer.v1.OrderVerdict
-	29,  // 37: coffer.v1.ListOrdersToCollectResponse.orders:type_name -> coffer.v1.OrderToCollect
-	85,  // 38: coffer.v1.OrderToCollect.start_time:type_name -> google.protobuf.Timestamp
-	85,  // 39: coffer.v1.OrderToCollect.collect_by_time:type_name -> google.protobuf.Timestamp
-	32,  // 40: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
-	85,  // 41: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
-	35,  // 42: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
-	17,  // 43: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
-	90,  // 44: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
-	85,  // 45: coffer.v1.Order.collect_by_time:type_name -> google.protobuf.Timestamp
-	91,  // 46: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
-	85,  // 47: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
-	87,  // 48: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
-	37,  // 49: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
-	79,  // 50: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	88,  // 51: coffer.v1.ReserveRequest.code_type:type_name -> coffer.v1.CodeType
-	92,  // 52: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
-	38,  // 53: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
-	93,  // 54: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
-	94,  // 55: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
-	37,  // 56: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
-	94,  // 57: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	87,  // 58: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
-	94,  // 59: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
-	94,  // 60: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
-	94,  // 61: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	49,  // 62: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
-	94,  // 63: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
-	94,  // 64: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
-	95,  // 65: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
-	2,   // 66: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
-	94,  // 67: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
-	96,  // 68: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	97,  // 69: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	91,  // 70: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	87,  // 71: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	87,  // 72: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	80,  // 73: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
-	97,  // 74: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	98,  // 75: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
-	97,  // 76: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	98,  // 77: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
-	36,  // 78: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
-	40,  // 79: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
-	42,  // 80: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
-	44,  // 81: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
-	46,  // 82: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
-	48,  // 83: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
-	51,  // 84: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
-	53,  // 85: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
-	5,   // 86: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
-	9,   // 87: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
-	11,  // 88: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
-	13,  // 89: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
-	15,  // 90: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
-	99,  // 91: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
-	100, // 92: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
-	101, // 93: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
-	102, // 94: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
-	103, // 95: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
-	104, // 96: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
-	61,  // 97: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
-	105, // 98: coffer.v1.ExecuteRequest.price_carts:type_name -> coffer.v1.HoldCartRequest
-	105, // 99: coffer.v1.ExecuteRequest.hold_carts:type_name -> coffer.v1.HoldCartRequest
-	94,  // 100: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
-	54,  // 101: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
-	64,  // 102: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
-	34,  // 103: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
-	34,  // 104: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
-	96,  // 105: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
-	4,   // 106: coffer.v1.CartResult.cart:type_name -> coffer.v1.HoldCartResponse
-	64,  // 107: coffer.v1.CartResult.error:type_name -> coffer.v1.CommandError
-	63,  // 108: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
-	65,  // 109: coffer.v1.ExecuteResponse.cart_results:type_name -> coffer.v1.CartResult
-	61,  // 110: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
-	81,  // 111: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
-	64,  // 112: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
-	3,   // 113: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
-	69,  // 114: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
-	61,  // 115: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	106, // 116: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	107, // 117: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	108, // 118: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	109, // 119: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	110, // 120: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	111, // 121: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	112, // 122: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	113, // 123: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
-	114, // 124: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
-	115, // 125: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
-	116, // 126: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
-	117, // 127: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
-	118, // 128: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
-	119, // 129: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
-	120, // 130: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
-	121, // 131: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
-	122, // 132: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
-	63,  // 133: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	123, // 134: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	123, // 135: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	74,  // 136: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	124, // 137: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	73,  // 138: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
-	125, // 139: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
-	125, // 140: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
-	126, // 141: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	126, // 142: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	37,  // 143: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	68,  // 144: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
-	105, // 145: coffer.v1.ReservationService.PriceCart:input_type -> coffer.v1.HoldCartRequest
-	105, // 146: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
-	5,   // 147: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	9,   // 148: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	11,  // 149: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	13,  // 150: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	15,  // 151: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
-	20,  // 152: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	24,  // 153: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
-	27,  // 154: coffer.v1.ReservationService.ListOrdersToCollect:input_type -> coffer.v1.ListOrdersToCollectRequest
-	30,  // 155: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
-	36,  // 156: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	40,  // 157: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	42,  // 158: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	44,  // 159: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	46,  // 160: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	48,  // 161: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	51,  // 162: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	53,  // 163: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	55,  // 164: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	57,  // 165: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	59,  // 166: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	71,  // 167: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	62,  // 168: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	67,  // 169: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	4,   // 170: coffer.v1.ReservationService.PriceCart:output_type -> coffer.v1.HoldCartResponse
-	4,   // 171: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
-	8,   // 172: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	10,  // 173: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	12,  // 174: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	14,  // 175: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	16,  // 176: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
-	21,  // 177: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	25,  // 178: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
-	28,  // 179: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
-	31,  // 180: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
-	39,  // 181: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	41,  // 182: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	43,  // 183: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	45,  // 184: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	47,  // 185: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	50,  // 186: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	52,  // 187: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	54,  // 188: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	56,  // 189: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	58,  // 190: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	60,  // 191: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	72,  // 192: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	66,  // 193: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	70,  // 194: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	170, // [170:195] is the sub-list for method output_type
-	145, // [145:170] is the sub-list for method input_type
-	145, // [145:145] is the sub-list for extension type_name
-	145, // [145:145] is the sub-list for extension extendee
-	0,   // [0:145] is the sub-list for field type_name
+	87,  // 6: coffer.v1.HoldCartResponse.remarks:type_name -> coffer.v1.CampaignRemark
+	7,   // 7: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
+	88,  // 8: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
+	75,  // 9: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
+	6,   // 10: coffer.v1.HoldOrderRequest.lines:type_name -> coffer.v1.PricedLine
+	37,  // 11: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
+	89,  // 12: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
+	34,  // 13: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
+	76,  // 14: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
+	85,  // 15: coffer.v1.CommitOrderRequest.collect_by_time:type_name -> google.protobuf.Timestamp
+	34,  // 16: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
+	34,  // 17: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
+	49,  // 18: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
+	77,  // 19: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	34,  // 20: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
+	90,  // 21: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
+	34,  // 22: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
+	0,   // 23: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
+	19,  // 24: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
+	18,  // 25: coffer.v1.OrderRefund.returned:type_name -> coffer.v1.OrderReturn
+	49,  // 26: coffer.v1.OrderReturn.lines:type_name -> coffer.v1.RefundLine
+	34,  // 27: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
+	1,   // 28: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
+	17,  // 29: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
+	33,  // 30: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
+	22,  // 31: coffer.v1.GetOrderResponse.lines:type_name -> coffer.v1.PricedLineShares
+	23,  // 32: coffer.v1.GetOrderResponse.store_credits:type_name -> coffer.v1.StoreCredit
+	6,   // 33: coffer.v1.PricedLineShares.line:type_name -> coffer.v1.PricedLine
+	78,  // 34: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
+	26,  // 35: coffer.v1.ListOrdersResponse.orders:type_name -> coffer.v1.PaidOrder
+	85,  // 36: coffer.v1.PaidOrder.pay_time:type_name -> google.protobuf.Timestamp
+	91,  // 37: coffer.v1.PaidOrder.verdict:type_name -> coffer.v1.OrderVerdict
+	29,  // 38: coffer.v1.ListOrdersToCollectResponse.orders:type_name -> coffer.v1.OrderToCollect
+	85,  // 39: coffer.v1.OrderToCollect.start_time:type_name -> google.protobuf.Timestamp
+	85,  // 40: coffer.v1.OrderToCollect.collect_by_time:type_name -> google.protobuf.Timestamp
+	32,  // 41: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
+	85,  // 42: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
+	35,  // 43: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
+	17,  // 44: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
+	91,  // 45: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
+	85,  // 46: coffer.v1.Order.collect_by_time:type_name -> google.protobuf.Timestamp
+	92,  // 47: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
+	85,  // 48: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
+	88,  // 49: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	37,  // 50: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
+	79,  // 51: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
+	89,  // 52: coffer.v1.ReserveRequest.code_type:type_name -> coffer.v1.CodeType
+	93,  // 53: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	38,  // 54: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
+	94,  // 55: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
+	95,  // 56: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
+	37,  // 57: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
+	95,  // 58: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
+	88,  // 59: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	95,  // 60: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
+	95,  // 61: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
+	95,  // 62: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	49,  // 63: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
+	95,  // 64: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
+	95,  // 65: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
+	96,  // 66: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
+	2,   // 67: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
+	95,  // 68: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
+	97,  // 69: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	98,  // 70: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
+	92,  // 71: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	88,  // 72: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	88,  // 73: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	80,  // 74: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	98,  // 75: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	99,  // 76: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
+	98,  // 77: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	99,  // 78: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
+	36,  // 79: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
+	40,  // 80: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
+	42,  // 81: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
+	44,  // 82: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
+	46,  // 83: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
+	48,  // 84: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
+	51,  // 85: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
+	53,  // 86: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
+	5,   // 87: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
+	9,   // 88: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
+	11,  // 89: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
+	13,  // 90: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
+	15,  // 91: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
+	100, // 92: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
+	101, // 93: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
+	102, // 94: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
+	103, // 95: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
+	104, // 96: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
+	105, // 97: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
+	61,  // 98: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
+	106, // 99: coffer.v1.ExecuteRequest.price_carts:type_name -> coffer.v1.HoldCartRequest
+	106, // 100: coffer.v1.ExecuteRequest.hold_carts:type_name -> coffer.v1.HoldCartRequest
+	95,  // 101: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
+	54,  // 102: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
+	64,  // 103: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
+	34,  // 104: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
+	34,  // 105: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
+	97,  // 106: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	4,   // 107: coffer.v1.CartResult.cart:type_name -> coffer.v1.HoldCartResponse
+	64,  // 108: coffer.v1.CartResult.error:type_name -> coffer.v1.CommandError
+	63,  // 109: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
+	65,  // 110: coffer.v1.ExecuteResponse.cart_results:type_name -> coffer.v1.CartResult
+	61,  // 111: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
+	81,  // 112: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
+	64,  // 113: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
+	3,   // 114: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
+	69,  // 115: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
+	61,  // 116: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
+	107, // 117: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	108, // 118: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	109, // 119: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	110, // 120: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	111, // 121: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	112, // 122: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	113, // 123: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	114, // 124: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	115, // 125: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	116, // 126: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	117, // 127: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	118, // 128: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	119, // 129: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	120, // 130: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
+	121, // 131: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
+	122, // 132: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
+	123, // 133: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
+	63,  // 134: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	124, // 135: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	124, // 136: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	74,  // 137: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	125, // 138: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	73,  // 139: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
+	126, // 140: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
+	126, // 141: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
+	127, // 142: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	127, // 143: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	37,  // 144: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	68,  // 145: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	106, // 146: coffer.v1.ReservationService.PriceCart:input_type -> coffer.v1.HoldCartRequest
+	106, // 147: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
+	5,   // 148: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	9,   // 149: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	11,  // 150: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	13,  // 151: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	15,  // 152: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
+	20,  // 153: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	24,  // 154: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
+	27,  // 155: coffer.v1.ReservationService.ListOrdersToCollect:input_type -> coffer.v1.ListOrdersToCollectRequest
+	30,  // 156: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
+	36,  // 157: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	40,  // 158: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	42,  // 159: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	44,  // 160: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	46,  // 161: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	48,  // 162: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	51,  // 163: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	53,  // 164: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	55,  // 165: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	57,  // 166: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	59,  // 167: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	71,  // 168: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	62,  // 169: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	67,  // 170: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	4,   // 171: coffer.v1.ReservationService.PriceCart:output_type -> coffer.v1.HoldCartResponse
+	4,   // 172: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
+	8,   // 173: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	10,  // 174: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	12,  // 175: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	14,  // 176: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	16,  // 177: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	21,  // 178: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	25,  // 179: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
+	28,  // 180: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
+	31,  // 181: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
+	39,  // 182: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	41,  // 183: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	43,  // 184: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	45,  // 185: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	47,  // 186: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	50,  // 187: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	52,  // 188: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	54,  // 189: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	56,  // 190: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	58,  // 191: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	60,  // 192: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	72,  // 193: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	66,  // 194: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	70,  // 195: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	171, // [171:196] is the sub-list for method output_type
+	146, // [146:171] is the sub-list for method input_type
+	146, // [146:146] is the sub-list for extension type_name
+	146, // [146:146] is the sub-list for extension extendee
+	0,   // [0:146] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -7984,6 +8009,7 @@ func file_coffer_v1_reservation_proto_init() {
 	file_coffer_v1_reservation_proto_msgTypes[9].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[11].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[13].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[22].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[29].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[30].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[36].OneofWrappers = []any{}

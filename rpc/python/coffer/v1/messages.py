@@ -1022,6 +1022,32 @@ class CreateWalletResponse(TypedDict):
     replayed: bool
 
 
+class CreditReversal(TypedDict, total=False):
+    """CreditReversal is money that has gone back to the payer, or that has returned to you since.
+    """
+    #: The provider's id, which exports show as the reference. A dispute and its win may share one.
+    id: str
+    #: The money, including tax and without fees. It is negative for a dispute that you have won, or a refund that
+    #: has failed. Another amount for a known reversal is an IDEMPOTENCY_CONFLICT.
+    amount_minor: int
+    #: True if you chose to pay the money back, and false for a dispute.
+    refund: bool
+
+
+class SyncPaymentResponse(TypedDict):
+    #: The wallet that has the credits, which is the successor of a merged wallet.
+    wallet: NotRequired[Wallet]
+    #: True if the call has found nothing to do.
+    replayed: bool
+    #: Set if the request's terms differ from those that stand, or if a payment in replaces could not be ended.
+    warning: str
+    #: The credits that the payment has bought, including those of later months. It is 0 until it is paid or
+    #: invoiced.
+    granted_minor: int
+    #: How many of those are void because of its refunds and disputes.
+    reversed_minor: int
+
+
 class GrantResponse(TypedDict):
     wallet: NotRequired[Wallet]
     #: True if the request had already taken effect.
@@ -1981,6 +2007,17 @@ class CartDiscount(TypedDict, total=False):
     exclusive: bool
 
 
+class WhatIf(TypedDict, total=False):
+    """WhatIf is the circumstances in which staff try a cart.
+    """
+    #: A time in the future. Defaults to now.
+    time: Timestamp
+    #: A discount that no campaign has yet. It applies as if an automatic campaign had it.
+    draft: Discount
+    #: The campaign whose discount the draft replaces, if any.
+    campaign: str
+
+
 BenefitKind = Literal[
     "BENEFIT_KIND_UNSPECIFIED",
     # One of the request's discounts, or that of an automatic campaign.
@@ -2237,6 +2274,16 @@ class NearMiss(TypedDict):
     gift_tags: List[str]
 
 
+class CampaignRemark(TypedDict):
+    """CampaignRemark says why an automatic campaign has given a cart nothing, or why it could not pay what it would
+    give.
+    """
+    #: Empty for a draft that replaces no campaign.
+    campaign: str
+    #: An English sentence for staff, such as "FRIDAY has not started."
+    message: str
+
+
 class HoldCartResponse(TypedDict):
     order_id: str
     #: The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers.
@@ -2267,6 +2314,8 @@ class HoldCartResponse(TypedDict):
     #: Up to five automatic discounts that the cart would get with a little more, nearest first. Only PriceCart
     #: lists them.
     near_misses: List[NearMiss]
+    #: With what_if, a remark for each automatic campaign that did not apply or cannot pay.
+    remarks: List[CampaignRemark]
 
 
 class BenefitState(TypedDict):
@@ -2558,6 +2607,9 @@ class PaidOrder(TypedDict):
     written_off_minor: int
     #: The order's attribute email, if it has one.
     email: str
+    #: What the goods that the customer has kept cost after discounts, without stated tax, shipping and bought gift
+    #: cards. Unset if the order has no priced lines.
+    goods_minor: NotRequired[int]
 
 
 class ListOrdersResponse(TypedDict):
@@ -3702,6 +3754,13 @@ class HoldCartRequest(TypedDict, total=False):
     #: Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
     #: order_id, codes, use_wallet or discounts.
     each_line: bool
+    #: Makes PriceCart try the cart at another time or with a draft, and explain each automatic campaign. HoldCart
+    #: rejects it.
+    #:
+    #: It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
+    #: and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
+    #: INVALID.
+    what_if: WhatIf
 
 
 class CartResult(TypedDict):
@@ -3908,6 +3967,11 @@ class Approval(TypedDict):
     #: The amount that is compared with the rule's threshold. For refunds and reclaims, it includes earlier ones of
     #: the same benefit.
     total_minor: int
+    #: For a request about a campaign or a code, the offer as an English sentence, as it is now. Empty if there is
+    #: none.
+    offer: str
+    #: The offer once the request is approved. Empty unless the request changes it.
+    new_offer: str
 
 
 class ListApprovalsResponse(TypedDict):

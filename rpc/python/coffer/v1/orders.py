@@ -69,6 +69,7 @@ class Orders(Service):
         tags: List[str] | None = None,
         correlation_id: str | None = None,
         each_line: bool | None = None,
+        what_if: messages.WhatIf | None = None,
     ) -> messages.HoldCartResponse:
         """PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a
         cart or a product's price. The response has no revision, hold and expire_time.
@@ -128,6 +129,13 @@ class Orders(Service):
 
         Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
         order_id, codes, use_wallet or discounts.
+
+        what_if: Makes PriceCart try the cart at another time or with a draft, and explain each automatic campaign.
+        HoldCart rejects it.
+
+        It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
+        and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
+        INVALID.
         """
         check_prices(lines)
         response = self._unary("ReservationService/PriceCart", messages.HoldCartResponse, {
@@ -146,6 +154,7 @@ class Orders(Service):
             "tags": tags,
             "correlation_id": correlation_id,
             "each_line": each_line,
+            "what_if": what_if,
         })
         return response
 
@@ -167,6 +176,7 @@ class Orders(Service):
         tags: List[str] | None = None,
         correlation_id: str | None = None,
         each_line: bool | None = None,
+        what_if: messages.WhatIf | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
         when the shopper goes to pay, with all lines and codes, and show the amount if it differs from that of
@@ -229,6 +239,13 @@ class Orders(Service):
 
         Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
         order_id, codes, use_wallet or discounts.
+
+        what_if: Makes PriceCart try the cart at another time or with a draft, and explain each automatic campaign.
+        HoldCart rejects it.
+
+        It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
+        and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
+        INVALID.
         """
         check_prices(lines)
         response = self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
@@ -247,6 +264,7 @@ class Orders(Service):
             "tags": tags,
             "correlation_id": correlation_id,
             "each_line": each_line,
+            "what_if": what_if,
         })
         return response
 
@@ -662,6 +680,7 @@ class AsyncOrders(AsyncService):
         tags: List[str] | None = None,
         correlation_id: str | None = None,
         each_line: bool | None = None,
+        what_if: messages.WhatIf | None = None,
     ) -> messages.HoldCartResponse:
         """PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a
         cart or a product's price. The response has no revision, hold and expire_time.
@@ -721,6 +740,13 @@ class AsyncOrders(AsyncService):
 
         Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
         order_id, codes, use_wallet or discounts.
+
+        what_if: Makes PriceCart try the cart at another time or with a draft, and explain each automatic campaign.
+        HoldCart rejects it.
+
+        It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
+        and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
+        INVALID.
         """
         check_prices(lines)
         response = await self._unary("ReservationService/PriceCart", messages.HoldCartResponse, {
@@ -739,6 +765,7 @@ class AsyncOrders(AsyncService):
             "tags": tags,
             "correlation_id": correlation_id,
             "each_line": each_line,
+            "what_if": what_if,
         })
         return response
 
@@ -760,6 +787,7 @@ class AsyncOrders(AsyncService):
         tags: List[str] | None = None,
         correlation_id: str | None = None,
         each_line: bool | None = None,
+        what_if: messages.WhatIf | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
         when the shopper goes to pay, with all lines and codes, and show the amount if it differs from that of
@@ -822,6 +850,13 @@ class AsyncOrders(AsyncService):
 
         Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
         order_id, codes, use_wallet or discounts.
+
+        what_if: Makes PriceCart try the cart at another time or with a draft, and explain each automatic campaign.
+        HoldCart rejects it.
+
+        It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
+        and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
+        INVALID.
         """
         check_prices(lines)
         response = await self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
@@ -840,6 +875,7 @@ class AsyncOrders(AsyncService):
             "tags": tags,
             "correlation_id": correlation_id,
             "each_line": each_line,
+            "what_if": what_if,
         })
         return response
 

@@ -98,6 +98,9 @@ DURATIONS: Dict[str, List[str]] = {
     "CreditService/CreateWallet": [
         "policy.max_lifetime", "policy.refund_grace",
     ],
+    "CreditService/SyncPayment": [
+        "valid_for",
+    ],
     "CreditService/Grant": [
         "expires_in", "notice",
     ],
@@ -752,6 +755,96 @@ class CreditService(Service):
             "policy": policy,
             "limits": limits,
             "of_customer": of_customer,
+        })
+
+    def sync_payment(
+        self,
+        *,
+        payment_id: str,
+        wallet: str,
+        amount_minor: int | None = None,
+        currency: str,
+        price_minor: int | None = None,
+        price_currency: str,
+        tax_minor: int | None = None,
+        paid: bool | None = None,
+        invoiced: bool | None = None,
+        reversals: List[messages.CreditReversal] | None = None,
+        valid_for: Duration | None = None,
+        start_time: Timestamp | None = None,
+        months: int | None = None,
+        replaces: List[str] | None = None,
+        carry_up_to_minor: int | None = None,
+    ) -> messages.SyncPaymentResponse:
+        """SyncPayment turns a payment into credits, and its refunds and disputes into voids. Send the payment as
+        your provider has it now, on every webhook. Calls may repeat, run at the same time and arrive in any order.
+
+        The credits are granted once, when the payment is first paid or invoiced, and the terms of that call stand.
+        Refunds void their share of the credits, and forgive what is spent. Open and lost disputes void further
+        credits, and what is spent of those becomes debt. Credits that you have voided by hand count towards both,
+        and never return.
+
+        If the wallet was merged, its successor gets the credits. If a grant or a void needs approval, the call
+        fails with APPROVAL_REQUIRED. Repeat it after the approval.
+
+        payment_id: The provider's id. The payment's grant is named "payment/" and this id.
+
+        wallet: The wallet's name.
+
+        amount_minor: The credits that the payment buys. If it is 0, nothing is granted.
+
+        currency: Must match the wallet's currency.
+
+        price_minor: What the customer pays, including tax.
+
+        price_currency: The ISO 4217 code of the price and of the reversals.
+
+        tax_minor: The part of the price that is no revenue.
+
+        paid: Whether the money has arrived. It stays true after a reversal.
+
+        invoiced: Grants the credits before the money arrives, as for a contract that is payable in 30 days. If you
+        give the invoice up, add a reversal.
+
+        reversals: The payment's refunds and disputes, in any order. Coffer remembers them, so a call that lacks one
+        undoes nothing.
+
+        valid_for: How long the credits last, counted from start_time. If unset or 0, they never expire.
+
+        start_time: The start of the period that is paid for. Defaults to now.
+
+        The credits of a later period arrive at its start, but those of a renewal arrive at once. The credits of a
+        period that is over are sold, repay debt, and expire.
+
+        months: Divides the credits into this many monthly grants, with the remainder in the last. It requires
+        start_time and valid_for.
+
+        Each month's credits end when the next month begins, in UTC, and those of the last month end with valid_for.
+        Reversals take the last month first.
+
+        replaces: For a renewal, the ids of the last period's payments, whose credits it ends.
+
+        A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at
+        once.
+
+        carry_up_to_minor: The most unspent credits of the replaced payments that carry over.
+        """
+        return self._unary("CreditService/SyncPayment", messages.SyncPaymentResponse, {
+            "payment_id": payment_id,
+            "wallet": wallet,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "price_minor": price_minor,
+            "price_currency": price_currency,
+            "tax_minor": tax_minor,
+            "paid": paid,
+            "invoiced": invoiced,
+            "reversals": reversals,
+            "valid_for": valid_for,
+            "start_time": start_time,
+            "months": months,
+            "replaces": replaces,
+            "carry_up_to_minor": carry_up_to_minor,
         })
 
     def grant(
@@ -2049,6 +2142,7 @@ class ReservationService(Service):
         tags: List[str] | None = None,
         correlation_id: str | None = None,
         each_line: bool | None = None,
+        what_if: messages.WhatIf | None = None,
     ) -> messages.HoldCartResponse:
         """PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a
         cart or a product's price. The response has no revision, hold and expire_time.
@@ -2108,6 +2202,13 @@ class ReservationService(Service):
 
         Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
         order_id, codes, use_wallet or discounts.
+
+        what_if: Makes PriceCart try the cart at another time or with a draft, and explain each automatic campaign.
+        HoldCart rejects it.
+
+        It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
+        and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
+        INVALID.
         """
         return self._unary("ReservationService/PriceCart", messages.HoldCartResponse, {
             "order_id": order_id,
@@ -2125,6 +2226,7 @@ class ReservationService(Service):
             "tags": tags,
             "correlation_id": correlation_id,
             "each_line": each_line,
+            "what_if": what_if,
         })
 
     def hold_cart(
@@ -2145,6 +2247,7 @@ class ReservationService(Service):
         tags: List[str] | None = None,
         correlation_id: str | None = None,
         each_line: bool | None = None,
+        what_if: messages.WhatIf | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
         when the shopper goes to pay, with all lines and codes, and show the amount if it differs from that of
@@ -2207,6 +2310,13 @@ class ReservationService(Service):
 
         Amounts off the order, gifts, free shipping and near misses are left out. It cannot be combined with
         order_id, codes, use_wallet or discounts.
+
+        what_if: Makes PriceCart try the cart at another time or with a draft, and explain each automatic campaign.
+        HoldCart rejects it.
+
+        It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
+        and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
+        INVALID.
         """
         return self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
             "order_id": order_id,
@@ -2224,6 +2334,7 @@ class ReservationService(Service):
             "tags": tags,
             "correlation_id": correlation_id,
             "each_line": each_line,
+            "what_if": what_if,
         })
 
     def hold_order(

@@ -26,6 +26,8 @@ const (
 const (
 	// CreditServiceCreateWalletProcedure is the procedure name of the CreditService's CreateWallet RPC.
 	CreditServiceCreateWalletProcedure = "/coffer.v1.CreditService/CreateWallet"
+	// CreditServiceSyncPaymentProcedure is the procedure name of the CreditService's SyncPayment RPC.
+	CreditServiceSyncPaymentProcedure = "/coffer.v1.CreditService/SyncPayment"
 	// CreditServiceGrantProcedure is the procedure name of the CreditService's Grant RPC.
 	CreditServiceGrantProcedure = "/coffer.v1.CreditService/Grant"
 	// CreditServiceVoidGrantProcedure is the procedure name of the CreditService's VoidGrant RPC.
@@ -83,6 +85,13 @@ var (
 			StreamType: connect.StreamTypeUnary,
 			Schema:     v1.File_coffer_v1_credit_proto.Services().ByName("CreditService").Methods().ByName("CreateWallet"),
 			Procedure:  CreditServiceCreateWalletProcedure,
+		}
+	})
+	creditServiceSyncPaymentSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_credit_proto.Services().ByName("CreditService").Methods().ByName("SyncPayment"),
+			Procedure:  CreditServiceSyncPaymentProcedure,
 		}
 	})
 	creditServiceGrantSpec = sync.OnceValue(func() connect.Spec {
@@ -259,6 +268,16 @@ type CreditServiceClient interface {
 	// Repeating the call with the same values changes nothing. The same name with other values is an
 	// IDEMPOTENCY_CONFLICT.
 	CreateWallet(context.Context, *v1.CreateWalletRequest) (*v1.CreateWalletResponse, error)
+	// SyncPayment turns a payment into credits, and its refunds and disputes into voids. Send the payment as your provider
+	// has it now, on every webhook. Calls may repeat, run at the same time and arrive in any order.
+	//
+	// The credits are granted once, when the payment is first paid or invoiced, and the terms of that call stand. Refunds
+	// void their share of the credits, and forgive what is spent. Open and lost disputes void further credits, and what is
+	// spent of those becomes debt. Credits that you have voided by hand count towards both, and never return.
+	//
+	// If the wallet was merged, its successor gets the credits. If a grant or a void needs approval, the call fails with
+	// APPROVAL_REQUIRED. Repeat it after the approval.
+	SyncPayment(context.Context, *v1.SyncPaymentRequest) (*v1.SyncPaymentResponse, error)
 	// Grant adds credits to a wallet. Call it once the customer has paid, with the payment's id as idempotency_key. State
 	// the price too, because Coffer computes your revenue from it.
 	//
@@ -400,6 +419,16 @@ type CreditServiceHandler interface {
 	// Repeating the call with the same values changes nothing. The same name with other values is an
 	// IDEMPOTENCY_CONFLICT.
 	CreateWallet(context.Context, *v1.CreateWalletRequest) (*v1.CreateWalletResponse, error)
+	// SyncPayment turns a payment into credits, and its refunds and disputes into voids. Send the payment as your provider
+	// has it now, on every webhook. Calls may repeat, run at the same time and arrive in any order.
+	//
+	// The credits are granted once, when the payment is first paid or invoiced, and the terms of that call stand. Refunds
+	// void their share of the credits, and forgive what is spent. Open and lost disputes void further credits, and what is
+	// spent of those becomes debt. Credits that you have voided by hand count towards both, and never return.
+	//
+	// If the wallet was merged, its successor gets the credits. If a grant or a void needs approval, the call fails with
+	// APPROVAL_REQUIRED. Repeat it after the approval.
+	SyncPayment(context.Context, *v1.SyncPaymentRequest) (*v1.SyncPaymentResponse, error)
 	// Grant adds credits to a wallet. Call it once the customer has paid, with the payment's id as idempotency_key. State
 	// the price too, because Coffer computes your revenue from it.
 	//
@@ -534,6 +563,7 @@ func RegisterCreditServiceHandler(server *connect.Server, svc CreditServiceHandl
 	adapter := creditServiceHandler{svc: svc}
 	server.Register(
 		connect.Method{Spec: creditServiceCreateWalletSpec(), Handler: adapter.createWallet},
+		connect.Method{Spec: creditServiceSyncPaymentSpec(), Handler: adapter.syncPayment},
 		connect.Method{Spec: creditServiceGrantSpec(), Handler: adapter.grant},
 		connect.Method{Spec: creditServiceVoidGrantSpec(), Handler: adapter.voidGrant},
 		connect.Method{Spec: creditServiceUndoVoidSpec(), Handler: adapter.undoVoid},
@@ -565,6 +595,10 @@ type UnimplementedCreditServiceHandler struct{}
 
 func (UnimplementedCreditServiceHandler) CreateWallet(context.Context, *v1.CreateWalletRequest) (*v1.CreateWalletResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CreditService.CreateWallet is not implemented")
+}
+
+func (UnimplementedCreditServiceHandler) SyncPayment(context.Context, *v1.SyncPaymentRequest) (*v1.SyncPaymentResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CreditService.SyncPayment is not implemented")
 }
 
 func (UnimplementedCreditServiceHandler) Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error) {
@@ -666,6 +700,14 @@ type creditServiceClient struct {
 func (c *creditServiceClient) CreateWallet(ctx context.Context, req *v1.CreateWalletRequest) (*v1.CreateWalletResponse, error) {
 	var res v1.CreateWalletResponse
 	if err := c.client.CallUnary(ctx, creditServiceCreateWalletSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *creditServiceClient) SyncPayment(ctx context.Context, req *v1.SyncPaymentRequest) (*v1.SyncPaymentResponse, error) {
+	var res v1.SyncPaymentResponse
+	if err := c.client.CallUnary(ctx, creditServiceSyncPaymentSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -863,6 +905,18 @@ func (h creditServiceHandler) createWallet(ctx context.Context, _ connect.Spec, 
 		return err
 	}
 	res, err := h.svc.CreateWallet(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h creditServiceHandler) syncPayment(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SyncPaymentRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SyncPayment(ctx, &req)
 	if err != nil {
 		return err
 	}

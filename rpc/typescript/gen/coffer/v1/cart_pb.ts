@@ -4,17 +4,17 @@
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
-import type { DiscountTier } from "./discount_pb.js";
+import type { Discount, DiscountTier } from "./discount_pb.js";
 import { file_coffer_v1_discount } from "./discount_pb.js";
-import type { Duration } from "@bufbuild/protobuf/wkt";
-import { file_google_protobuf_duration } from "@bufbuild/protobuf/wkt";
+import type { Duration, Timestamp } from "@bufbuild/protobuf/wkt";
+import { file_google_protobuf_duration, file_google_protobuf_timestamp } from "@bufbuild/protobuf/wkt";
 import type { Message } from "@bufbuild/protobuf";
 
 /**
  * Describes the file coffer/v1/cart.proto.
  */
 export const file_coffer_v1_cart: GenFile = /*@__PURE__*/
-  fileDesc("ChRjb2ZmZXIvdjEvY2FydC5wcm90bxIJY29mZmVyLnYxIuMDCg9Ib2xkQ2FydFJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEAoIY3VycmVuY3kYAiABKAkSIgoFbGluZXMYAyADKAsyEy5jb2ZmZXIudjEuQ2FydExpbmUSDQoFY29kZXMYBCADKAkSEAoIY3VzdG9tZXIYBSABKAkSDwoHYWRkcmVzcxgGIAEoCRISCgp1c2Vfd2FsbGV0GAcgASgIEioKCWRpc2NvdW50cxgIIAMoCzIXLmNvZmZlci52MS5DYXJ0RGlzY291bnQSHAoUbWluaW11bV9jaGFyZ2VfbWlub3IYCSABKAMSJgoDdHRsGAogASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEj4KCmF0dHJpYnV0ZXMYCyADKAsyKi5jb2ZmZXIudjEuSG9sZENhcnRSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRIWCglhdXRvbWF0aWMYDCABKAhIAIgBARIMCgR0YWdzGA0gAygJEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJEhEKCWVhY2hfbGluZRgQIAEoCBoxCg9BdHRyaWJ1dGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4AUIMCgpfYXV0b21hdGljIrQBCghDYXJ0TGluZRIPCgdsaW5lX2lkGAEgASgJEhAKCHF1YW50aXR5GAIgASgDEhgKC3ByaWNlX21pbm9yGAMgASgDSACIAQESEAoIc2hpcHBpbmcYBCABKAgSEwoLdGF4X3BlcmNlbnQYBSABKAESEwoLbm9fZGlzY291bnQYBiABKAgSEQoJZ2lmdF9jYXJkGAcgASgIEgwKBHRhZ3MYCCADKAlCDgoMX3ByaWNlX21pbm9yIlsKDENhcnREaXNjb3VudBIQCghjYW1wYWlnbhgBIAEoCRIUCgxhbW91bnRfbWlub3IYAiABKAMSEAoIbGluZV9pZHMYAyADKAkSEQoJZXhjbHVzaXZlGAQgASgIIlsKDUNhcnRMaW5lUHJpY2USDwoHbGluZV9pZBgBIAEoCRIWCg5kaXNjb3VudF9taW5vchgCIAEoAxIRCgl0YXhfbWlub3IYAyABKAMSDgoGbGFiZWxzGAQgAygJIrYBCg5BcHBsaWVkQmVuZWZpdBIkCgRraW5kGAEgASgOMhYuY29mZmVyLnYxLkJlbmVmaXRLaW5kEhQKDGFtb3VudF9taW5vchgCIAEoAxIXCgpjb2RlX2luZGV4GAMgASgNSACIAQESDQoFbGFiZWwYBCABKAkSEwoLYmVuZWZpdF9rZXkYBSABKAkSHAoUaGVsZF9lbHNld2hlcmVfbWlub3IYBiABKANCDQoLX2NvZGVfaW5kZXgipwEKCE5lYXJNaXNzEg0KBWxhYmVsGAEgASgJEhMKC2JlbmVmaXRfa2V5GAIgASgJEhUKDW1pc3NpbmdfbWlub3IYAyABKAMSJQoEdGllchgEIAEoCzIXLmNvZmZlci52MS5EaXNjb3VudFRpZXISDwoHbWVzc2FnZRgFIAEoCRIVCg1taXNzaW5nX3VuaXRzGAYgASgDEhEKCWdpZnRfdGFncxgHIAMoCSKZAQoOUmVmdXNlZEJlbmVmaXQSKAoGcmVhc29uGAEgASgOMhguY29mZmVyLnYxLlJlZnVzYWxSZWFzb24SDwoHbWVzc2FnZRgCIAEoCRIXCgpjb2RlX2luZGV4GAMgASgNSACIAQESDQoFbGFiZWwYBCABKAkSFQoNbWluaW11bV9taW5vchgFIAEoA0INCgtfY29kZV9pbmRleCqUAQoLQmVuZWZpdEtpbmQSHAoYQkVORUZJVF9LSU5EX1VOU1BFQ0lGSUVEEAASGQoVQkVORUZJVF9LSU5EX0RJU0NPVU5UEAESFwoTQkVORUZJVF9LSU5EX0NPVVBPThACEhoKFkJFTkVGSVRfS0lORF9HSUZUX0NBUkQQAxIXChNCRU5FRklUX0tJTkRfV0FMTEVUEAQqgwMKDVJlZnVzYWxSZWFzb24SHgoaUkVGVVNBTF9SRUFTT05fVU5TUEVDSUZJRUQQABIaChZSRUZVU0FMX1JFQVNPTl9JTlZBTElEEAESIwofUkVGVVNBTF9SRUFTT05fVE9PX01BTllfR1VFU1NFUxACEiEKHVJFRlVTQUxfUkVBU09OX0xPR0lOX1JFUVVJUkVEEAMSHgoaUkVGVVNBTF9SRUFTT05fVU5BVkFJTEFCTEUQBBIgChxSRUZVU0FMX1JFQVNPTl9CRUxPV19NSU5JTVVNEAUSIQodUkVGVVNBTF9SRUFTT05fTk9UX0FQUExJQ0FCTEUQBhIfChtSRUZVU0FMX1JFQVNPTl9PVEhFUl9DT1VQT04QBxIgChxSRUZVU0FMX1JFQVNPTl9VTktOT1dOX1RFUk1TEAgSHwobUkVGVVNBTF9SRUFTT05fVFRMX1RPT19MT05HEAkSJQohUkVGVVNBTF9SRUFTT05fVE9PX01BTllfRElTQ09VTlRTEApCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_discount, file_google_protobuf_duration]);
+  fileDesc("ChRjb2ZmZXIvdjEvY2FydC5wcm90bxIJY29mZmVyLnYxIocECg9Ib2xkQ2FydFJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEAoIY3VycmVuY3kYAiABKAkSIgoFbGluZXMYAyADKAsyEy5jb2ZmZXIudjEuQ2FydExpbmUSDQoFY29kZXMYBCADKAkSEAoIY3VzdG9tZXIYBSABKAkSDwoHYWRkcmVzcxgGIAEoCRISCgp1c2Vfd2FsbGV0GAcgASgIEioKCWRpc2NvdW50cxgIIAMoCzIXLmNvZmZlci52MS5DYXJ0RGlzY291bnQSHAoUbWluaW11bV9jaGFyZ2VfbWlub3IYCSABKAMSJgoDdHRsGAogASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEj4KCmF0dHJpYnV0ZXMYCyADKAsyKi5jb2ZmZXIudjEuSG9sZENhcnRSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRIWCglhdXRvbWF0aWMYDCABKAhIAIgBARIMCgR0YWdzGA0gAygJEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJEhEKCWVhY2hfbGluZRgQIAEoCBIiCgd3aGF0X2lmGBEgASgLMhEuY29mZmVyLnYxLldoYXRJZhoxCg9BdHRyaWJ1dGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4AUIMCgpfYXV0b21hdGljImgKBldoYXRJZhIoCgR0aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIiCgVkcmFmdBgCIAEoCzITLmNvZmZlci52MS5EaXNjb3VudBIQCghjYW1wYWlnbhgDIAEoCSIzCg5DYW1wYWlnblJlbWFyaxIQCghjYW1wYWlnbhgBIAEoCRIPCgdtZXNzYWdlGAIgASgJIrQBCghDYXJ0TGluZRIPCgdsaW5lX2lkGAEgASgJEhAKCHF1YW50aXR5GAIgASgDEhgKC3ByaWNlX21pbm9yGAMgASgDSACIAQESEAoIc2hpcHBpbmcYBCABKAgSEwoLdGF4X3BlcmNlbnQYBSABKAESEwoLbm9fZGlzY291bnQYBiABKAgSEQoJZ2lmdF9jYXJkGAcgASgIEgwKBHRhZ3MYCCADKAlCDgoMX3ByaWNlX21pbm9yIlsKDENhcnREaXNjb3VudBIQCghjYW1wYWlnbhgBIAEoCRIUCgxhbW91bnRfbWlub3IYAiABKAMSEAoIbGluZV9pZHMYAyADKAkSEQoJZXhjbHVzaXZlGAQgASgIIlsKDUNhcnRMaW5lUHJpY2USDwoHbGluZV9pZBgBIAEoCRIWCg5kaXNjb3VudF9taW5vchgCIAEoAxIRCgl0YXhfbWlub3IYAyABKAMSDgoGbGFiZWxzGAQgAygJIrYBCg5BcHBsaWVkQmVuZWZpdBIkCgRraW5kGAEgASgOMhYuY29mZmVyLnYxLkJlbmVmaXRLaW5kEhQKDGFtb3VudF9taW5vchgCIAEoAxIXCgpjb2RlX2luZGV4GAMgASgNSACIAQESDQoFbGFiZWwYBCABKAkSEwoLYmVuZWZpdF9rZXkYBSABKAkSHAoUaGVsZF9lbHNld2hlcmVfbWlub3IYBiABKANCDQoLX2NvZGVfaW5kZXgipwEKCE5lYXJNaXNzEg0KBWxhYmVsGAEgASgJEhMKC2JlbmVmaXRfa2V5GAIgASgJEhUKDW1pc3NpbmdfbWlub3IYAyABKAMSJQoEdGllchgEIAEoCzIXLmNvZmZlci52MS5EaXNjb3VudFRpZXISDwoHbWVzc2FnZRgFIAEoCRIVCg1taXNzaW5nX3VuaXRzGAYgASgDEhEKCWdpZnRfdGFncxgHIAMoCSKZAQoOUmVmdXNlZEJlbmVmaXQSKAoGcmVhc29uGAEgASgOMhguY29mZmVyLnYxLlJlZnVzYWxSZWFzb24SDwoHbWVzc2FnZRgCIAEoCRIXCgpjb2RlX2luZGV4GAMgASgNSACIAQESDQoFbGFiZWwYBCABKAkSFQoNbWluaW11bV9taW5vchgFIAEoA0INCgtfY29kZV9pbmRleCqUAQoLQmVuZWZpdEtpbmQSHAoYQkVORUZJVF9LSU5EX1VOU1BFQ0lGSUVEEAASGQoVQkVORUZJVF9LSU5EX0RJU0NPVU5UEAESFwoTQkVORUZJVF9LSU5EX0NPVVBPThACEhoKFkJFTkVGSVRfS0lORF9HSUZUX0NBUkQQAxIXChNCRU5FRklUX0tJTkRfV0FMTEVUEAQqgwMKDVJlZnVzYWxSZWFzb24SHgoaUkVGVVNBTF9SRUFTT05fVU5TUEVDSUZJRUQQABIaChZSRUZVU0FMX1JFQVNPTl9JTlZBTElEEAESIwofUkVGVVNBTF9SRUFTT05fVE9PX01BTllfR1VFU1NFUxACEiEKHVJFRlVTQUxfUkVBU09OX0xPR0lOX1JFUVVJUkVEEAMSHgoaUkVGVVNBTF9SRUFTT05fVU5BVkFJTEFCTEUQBBIgChxSRUZVU0FMX1JFQVNPTl9CRUxPV19NSU5JTVVNEAUSIQodUkVGVVNBTF9SRUFTT05fTk9UX0FQUExJQ0FCTEUQBhIfChtSRUZVU0FMX1JFQVNPTl9PVEhFUl9DT1VQT04QBxIgChxSRUZVU0FMX1JFQVNPTl9VTktOT1dOX1RFUk1TEAgSHwobUkVGVVNBTF9SRUFTT05fVFRMX1RPT19MT05HEAkSJQohUkVGVVNBTF9SRUFTT05fVE9PX01BTllfRElTQ09VTlRTEApCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_discount, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * HoldCartRequest is a cart, for PriceCart and HoldCart.
@@ -137,6 +137,16 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
    * @generated from field: bool each_line = 16;
    */
   eachLine: boolean;
+
+  /**
+   * Makes PriceCart try the cart at another time or with a draft, and explain each automatic campaign. HoldCart rejects it.
+   *
+   * It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits and freezes,
+   * and cannot be combined with order_id, customer or use_wallet. The code of a gift card is INVALID.
+   *
+   * @generated from field: coffer.v1.WhatIf what_if = 17;
+   */
+  whatIf?: WhatIf | undefined;
 };
 
 /**
@@ -145,6 +155,69 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
  */
 export const HoldCartRequestSchema: GenMessage<HoldCartRequest> = /*@__PURE__*/
   messageDesc(file_coffer_v1_cart, 0);
+
+/**
+ * WhatIf is the circumstances in which staff try a cart.
+ *
+ * @generated from message coffer.v1.WhatIf
+ */
+export type WhatIf = Message<"coffer.v1.WhatIf"> & {
+  /**
+   * A time in the future. Defaults to now.
+   *
+   * @generated from field: google.protobuf.Timestamp time = 1;
+   */
+  time?: Timestamp | undefined;
+
+  /**
+   * A discount that no campaign has yet. It applies as if an automatic campaign had it.
+   *
+   * @generated from field: coffer.v1.Discount draft = 2;
+   */
+  draft?: Discount | undefined;
+
+  /**
+   * The campaign whose discount the draft replaces, if any.
+   *
+   * @generated from field: string campaign = 3;
+   */
+  campaign: string;
+};
+
+/**
+ * Describes the message coffer.v1.WhatIf.
+ * Use `create(WhatIfSchema)` to create a new message.
+ */
+export const WhatIfSchema: GenMessage<WhatIf> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_cart, 1);
+
+/**
+ * CampaignRemark says why an automatic campaign has given a cart nothing, or why it could not pay what it would give.
+ *
+ * @generated from message coffer.v1.CampaignRemark
+ */
+export type CampaignRemark = Message<"coffer.v1.CampaignRemark"> & {
+  /**
+   * Empty for a draft that replaces no campaign.
+   *
+   * @generated from field: string campaign = 1;
+   */
+  campaign: string;
+
+  /**
+   * An English sentence for staff, such as "FRIDAY has not started."
+   *
+   * @generated from field: string message = 2;
+   */
+  message: string;
+};
+
+/**
+ * Describes the message coffer.v1.CampaignRemark.
+ * Use `create(CampaignRemarkSchema)` to create a new message.
+ */
+export const CampaignRemarkSchema: GenMessage<CampaignRemark> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_cart, 2);
 
 /**
  * CartLine is goods or shipping in a cart.
@@ -214,7 +287,7 @@ export type CartLine = Message<"coffer.v1.CartLine"> & {
  * Use `create(CartLineSchema)` to create a new message.
  */
 export const CartLineSchema: GenMessage<CartLine> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_cart, 1);
+  messageDesc(file_coffer_v1_cart, 3);
 
 /**
  * CartDiscount is a discount that the shop has computed itself. It is given whole or not at all.
@@ -254,7 +327,7 @@ export type CartDiscount = Message<"coffer.v1.CartDiscount"> & {
  * Use `create(CartDiscountSchema)` to create a new message.
  */
 export const CartDiscountSchema: GenMessage<CartDiscount> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_cart, 2);
+  messageDesc(file_coffer_v1_cart, 4);
 
 /**
  * CartLinePrice says what a line costs: its price, less discount_minor, plus tax_minor.
@@ -290,7 +363,7 @@ export type CartLinePrice = Message<"coffer.v1.CartLinePrice"> & {
  * Use `create(CartLinePriceSchema)` to create a new message.
  */
 export const CartLinePriceSchema: GenMessage<CartLinePrice> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_cart, 3);
+  messageDesc(file_coffer_v1_cart, 5);
 
 /**
  * AppliedBenefit is a discount, gift card or store credit that a cart uses.
@@ -345,7 +418,7 @@ export type AppliedBenefit = Message<"coffer.v1.AppliedBenefit"> & {
  * Use `create(AppliedBenefitSchema)` to create a new message.
  */
 export const AppliedBenefitSchema: GenMessage<AppliedBenefit> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_cart, 4);
+  messageDesc(file_coffer_v1_cart, 6);
 
 /**
  * NearMiss is an automatic discount that a cart would get with a little more. Its campaign is running, has the funds, and
@@ -407,7 +480,7 @@ export type NearMiss = Message<"coffer.v1.NearMiss"> & {
  * Use `create(NearMissSchema)` to create a new message.
  */
 export const NearMissSchema: GenMessage<NearMiss> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_cart, 5);
+  messageDesc(file_coffer_v1_cart, 7);
 
 /**
  * RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if
@@ -453,7 +526,7 @@ export type RefusedBenefit = Message<"coffer.v1.RefusedBenefit"> & {
  * Use `create(RefusedBenefitSchema)` to create a new message.
  */
 export const RefusedBenefitSchema: GenMessage<RefusedBenefit> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_cart, 6);
+  messageDesc(file_coffer_v1_cart, 8);
 
 /**
  * @generated from enum coffer.v1.BenefitKind
