@@ -25,16 +25,21 @@ export interface AnthropicUsage extends AnthropicCounts {
   iterations?: readonly AnthropicCounts[] | null;
 }
 
-/** The `usageMetadata` of Gemini's API. */
-export interface GeminiUsage {
-  promptTokenCount?: Count;
-  toolUsePromptTokenCount?: Count;
-  cachedContentTokenCount?: Count;
-  candidatesTokenCount?: Count;
-  responseTokenCount?: Count;
-  thoughtsTokenCount?: Count;
-  totalTokenCount?: Count;
-}
+/** The counts of Gemini's usage, by their names in camel case and in snake case. */
+const geminiNames = {
+  promptTokenCount: "prompt_token_count",
+  toolUsePromptTokenCount: "tool_use_prompt_token_count",
+  cachedContentTokenCount: "cached_content_token_count",
+  candidatesTokenCount: "candidates_token_count",
+  responseTokenCount: "response_token_count",
+  thoughtsTokenCount: "thoughts_token_count",
+  totalTokenCount: "total_token_count",
+} as const;
+
+type GeminiName = keyof typeof geminiNames;
+
+/** The `usageMetadata` of Gemini's API, or its `usage_metadata` in snake case. */
+export type GeminiUsage = Partial<Record<GeminiName | (typeof geminiNames)[GeminiName], Count>>;
 
 /** Converts OpenAI's usage. The result is empty for a chunk that has none. */
 export function openaiUsage(usage: OpenAIUsage | null | undefined): UsageInput {
@@ -54,9 +59,13 @@ export function geminiUsage(usage: GeminiUsage | null | undefined): UsageInput {
     return {};
   }
 
-  const prompt = sum([usage.promptTokenCount, usage.toolUsePromptTokenCount]);
-  const output = sum([usage.candidatesTokenCount, usage.responseTokenCount, usage.thoughtsTokenCount]);
-  return fromPrompt(usage, { prompt, output, read: usage.cachedContentTokenCount, total: usage.totalTokenCount });
+  const count = (...names: GeminiName[]) => sum(names.map((name) => usage[name] ?? usage[geminiNames[name]]));
+  return fromPrompt(usage, {
+    prompt: count("promptTokenCount", "toolUsePromptTokenCount"),
+    output: count("candidatesTokenCount", "responseTokenCount", "thoughtsTokenCount"),
+    read: count("cachedContentTokenCount"),
+    total: count("totalTokenCount"),
+  });
 }
 
 /** Converts the counts of a provider whose prompt includes the cached tokens. */

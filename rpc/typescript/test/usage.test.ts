@@ -39,6 +39,14 @@ test("Gemini's thoughts are output, and the prompts of its tools are input", () 
   assert.deepEqual(geminiUsage(usage), { inputTokens: 200, cacheReadTokens: 700, cacheWriteTokens: 0, outputTokens: 50 });
 });
 
+test("Gemini's usage may be in snake case", () => {
+  const prompt = { prompt_token_count: 880, cached_content_token_count: 700, tool_use_prompt_token_count: 20 };
+  const converted = { inputTokens: 200, cacheReadTokens: 700, cacheWriteTokens: 0, outputTokens: 50 };
+
+  assert.deepEqual(geminiUsage({ ...prompt, candidates_token_count: 6, response_token_count: 4, thoughts_token_count: 40 }), converted);
+  assert.deepEqual(geminiUsage({ ...prompt, total_token_count: 950 }), converted);
+});
+
 test("only a usage without a known field is logged", (t) => {
   const warn = t.mock.method(console, "warn", () => {});
   for (const convert of [openaiUsage, anthropicUsage, geminiUsage]) {
