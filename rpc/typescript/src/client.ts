@@ -25,9 +25,32 @@ import { areValid, invalidArgument } from "./arguments.js";
 import { withBatching } from "./batch.js";
 import { withBoundedHandshakes } from "./handshakes.js";
 import { Orders } from "./orders.js";
+import { type PlainClients, plainCall, plainClients, withAmountCheck } from "./plain.js";
 import { withRegions } from "./regions.js";
 import { type RetryOptions, withRetries } from "./retry.js";
 import { Wallets } from "./wallets.js";
+
+/** The services of `plain`. The plain calls of CreditService are in `wallets`. */
+const plainServices = {
+  approvals: ApprovalService,
+  budgets: BudgetService,
+  cases: CaseService,
+  coupons: CouponService,
+  customers: CustomerService,
+  events: EventService,
+  facts: FactService,
+  imports: ImportService,
+  keys: KeyService,
+  ledger: LedgerService,
+  limits: LimitService,
+  operator: OperatorService,
+  payments: PaymentService,
+  queue: QueueService,
+  reports: ReportService,
+  reservations: ReservationService,
+  sagas: SagaService,
+  sinks: SinkService,
+};
 
 /** The server's address, the credentials and the retry options. */
 export interface Options extends Partial<RetryOptions> {
@@ -54,8 +77,10 @@ export interface Options extends Partial<RetryOptions> {
 export class Coffer {
   /** The calls of a checkout, with plain objects and numbers. */
   readonly orders: Orders;
-  /** The everyday calls of usage credits and gift cards, with plain objects and numbers. */
+  /** The calls of usage credits and gift cards, with plain objects and numbers. */
   readonly wallets: Wallets;
+  /** The calls of the other services, with plain objects and numbers, as in `plain.coupons.claimCode`. */
+  readonly plain: PlainClients<typeof plainServices>;
 
   readonly approvals: Client<typeof ApprovalService>;
   readonly budgets: Client<typeof BudgetService>;
@@ -87,6 +112,7 @@ export class Coffer {
     const transport = regions.size > 0 ? withRegions(own, regions, options.deadlineMs) : own;
     this.orders = new Orders(transport, options.deadlineMs);
     this.wallets = new Wallets(transport, options.deadlineMs);
+    this.plain = plainClients(plainServices, withAmountCheck(plainCall(transport, options.deadlineMs)));
     this.approvals = createClient(ApprovalService, transport);
     this.budgets = createClient(BudgetService, transport);
     this.cases = createClient(CaseService, transport);

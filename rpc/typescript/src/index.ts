@@ -12,24 +12,4 @@ export { type AnthropicUsage, anthropicUsage, type GeminiUsage, geminiUsage, typ
 export type * from "./wallets.js";
 export { verifyWebhook } from "./webhook.js";
 
-export * from "../gen/coffer/v1/approval_pb.js";
-export * from "../gen/coffer/v1/budget_pb.js";
-export * from "../gen/coffer/v1/cart_pb.js";
-export * from "../gen/coffer/v1/case_pb.js";
-export * from "../gen/coffer/v1/coupon_pb.js";
-export * from "../gen/coffer/v1/credit_pb.js";
-export * from "../gen/coffer/v1/discount_pb.js";
-export * from "../gen/coffer/v1/event_pb.js";
-export * from "../gen/coffer/v1/fact_pb.js";
-export * from "../gen/coffer/v1/import_pb.js";
-export * from "../gen/coffer/v1/key_pb.js";
-export * from "../gen/coffer/v1/customer_pb.js";
-export * from "../gen/coffer/v1/ledger_pb.js";
-export * from "../gen/coffer/v1/limit_pb.js";
-export * from "../gen/coffer/v1/operator_pb.js";
-export * from "../gen/coffer/v1/payment_pb.js";
-export * from "../gen/coffer/v1/queue_pb.js";
-export * from "../gen/coffer/v1/report_pb.js";
-export * from "../gen/coffer/v1/reservation_pb.js";
-export * from "../gen/coffer/v1/saga_pb.js";
-export * from "../gen/coffer/v1/types_pb.js";
+export * from "./schema.js";

@@ -1,21 +1,16 @@
 /** Messages as plain objects. They are the API's JSON with names in camel case, and with numbers for 64-bit integers. */
-import { type DescField, type DescMessage, type DescMethodUnary, fromJsonString, type JsonObject, type JsonValue, type MessageShape, ScalarType, toJson } from "@bufbuild/protobuf";
+import { type DescField, type DescMessage, type DescMethodUnary, type DescService, fromJsonString, type JsonObject, type JsonValue, type MessageShape, ScalarType, toJson } from "@bufbuild/protobuf";
 import type { Duration, Timestamp } from "@bufbuild/protobuf/wkt";
 import type { CallOptions, Transport } from "@connectrpc/connect";
 
-import type * as budget from "../gen/coffer/v1/budget_pb.js";
-import type * as cart from "../gen/coffer/v1/cart_pb.js";
-import type * as coupon from "../gen/coffer/v1/coupon_pb.js";
-import type * as credit from "../gen/coffer/v1/credit_pb.js";
-import type * as reservation from "../gen/coffer/v1/reservation_pb.js";
-import type * as types from "../gen/coffer/v1/types_pb.js";
+import type * as schema from "./schema.js";
 import { invalidArgument } from "./arguments.js";
 import { CofferError } from "./error.js";
 
 /** The default is short because a customer is waiting. */
 const defaultDeadlineMs = 5_000;
 
-type Schema = typeof budget & typeof cart & typeof coupon & typeof credit & typeof reservation & typeof types;
+type Schema = typeof schema;
 
 /** Turns "orderVerdict" into "ORDER_VERDICT". */
 type UpperSnake<Name> = Name extends `${infer First}${infer Rest}`
@@ -27,14 +22,26 @@ type NamesOf<Enum> = {
   [Name in keyof Schema]: Schema[Name] extends { UNSPECIFIED: Enum } ? `${UpperSnake<Uncapitalize<Name>>}_${keyof Schema[Name] & string}` : never;
 }[keyof Schema];
 
-/** The plain form of a message of `orders` or `wallets`, as in `Plain<Order>`. A duration is a string such as "900s", and a time is in RFC 3339. */
+/** The plain form of a message, as in `Plain<Order>`. A duration is a string such as "900s", a time is in RFC 3339, and bytes are in base64. */
 export type Plain<T> = T extends bigint ? number
   : T extends number ? (`${number}` extends `${T}` ? number : NamesOf<T>)
   : T extends Duration ? `${number}s`
-  : T extends Timestamp ? string
+  : T extends Timestamp | Uint8Array ? string
   : T extends (infer Item)[] ? Plain<Item>[]
-  : T extends object ? { [Field in keyof T as Exclude<Field, "$typeName" | "$unknown">]: Plain<T[Field]> }
+  : T extends object ? ([Choices<T>] extends [never] ? PlainFields<T> : PlainFields<T> & PlainChoices<T>)
   : T;
+
+type Choice = { case: string; value: unknown };
+
+/** The members of a message's oneofs. JSON has each as a field of the message. */
+type Choices<T> = Extract<T[keyof T], Choice>;
+type PlainChoices<T> = { [Member in Choices<T> as Member["case"]]?: Plain<Member["value"]> };
+type PlainFields<T> = {
+  [Field in keyof T as [Extract<T[Field], Choice>] extends [never] ? Exclude<Field, "$typeName" | "$unknown"> : never]: Plain<T[Field]>;
+};
+
+/** T with every field optional, at any depth. */
+type Sparse<T> = T extends (infer Item)[] ? Sparse<Item>[] : T extends object ? { [Field in keyof T]?: Sparse<T[Field]> } : T;
 
 /** T with these fields always set. */
 export type With<T, Fields extends keyof T> = T & { [Field in Fields]-?: NonNullable<T[Field]> };
@@ -56,6 +63,37 @@ export function plainCall(transport: Transport, deadlineMs = defaultDeadlineMs):
     const { message } = await transport.unary(method, signal, timeoutMs, headers, fromPlain(method.input, request));
     return toPlain(method.output, message);
   };
+}
+
+/** Rejects an amount that is null or undefined, as after a failed lookup. The API would read it as 0, which bills nothing or refunds everything. */
+export function withAmountCheck(call: PlainCall): PlainCall {
+  return async (method, request, options) => {
+    for (const [name, amount] of Object.entries(request ?? {})) {
+      const isAmount = /^(amount|total)(Minor|_minor)$/.test(name);
+      if (isAmount && (amount === null || amount === undefined)) {
+        throw new CofferError(invalidArgument(`${name} is ${amount} (allowed: an integer, in minor units)`), 0, false);
+      }
+    }
+    return call(method, request, options);
+  };
+}
+
+/** The calls of a service, without its streams, with plain requests and responses. */
+export type PlainClient<Service extends DescService> = {
+  [Name in keyof Service["method"] as Service["method"][Name] extends { methodKind: "unary" } ? Name : never]: (
+    request: Sparse<Plain<MessageShape<Service["method"][Name]["input"]>>>,
+    options?: Options,
+  ) => Promise<Plain<MessageShape<Service["method"][Name]["output"]>>>;
+};
+
+export type PlainClients<Services extends Record<string, DescService>> = { readonly [Name in keyof Services]: PlainClient<Services[Name]> };
+
+export function plainClients<Services extends Record<string, DescService>>(services: Services, call: PlainCall): PlainClients<Services> {
+  const clientOf = ({ methods }: DescService): object => {
+    const unary = methods.filter((method): method is DescMethodUnary => method.methodKind === "unary");
+    return Object.fromEntries(unary.map((method) => [method.localName, (request: object, options?: Options) => call(method, request, options)]));
+  };
+  return Object.fromEntries(Object.entries(services).map(([name, service]) => [name, clientOf(service)])) as PlainClients<Services>;
 }
 
 /** Converts a request. One that cannot be sent throws a `CofferError` without attempts. */

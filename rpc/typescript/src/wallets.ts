@@ -2,9 +2,7 @@ import type { Transport } from "@connectrpc/connect";
 
 import * as api from "../gen/coffer/v1/credit_pb.js";
 import type { ModelUsage, Outcome } from "../gen/coffer/v1/types_pb.js";
-import { invalidArgument } from "./arguments.js";
-import { CofferError } from "./error.js";
-import { type Input, type Options, type Plain, type PlainCall, plainCall, type With } from "./plain.js";
+import { type Input, type Options, type Plain, type PlainCall, plainCall, type With, withAmountCheck } from "./plain.js";
 
 const methods = api.CreditService.method;
 
@@ -17,11 +15,18 @@ export type WalletPolicyInput = Partial<Omit<Plain<api.WalletPolicy>, "overCommi
 export type CreateWalletInput = Input<Omit<api.CreateWalletRequest, "policy">, "wallet" | "currency"> & { policy?: WalletPolicyInput };
 export type UpdateWalletInput = Input<Omit<api.UpdateWalletRequest, "overCommit">, "wallet" | "idempotencyKey"> & Pick<WalletPolicyInput, "overCommit">;
 export type GetWalletInput = Input<api.GetWalletRequest, "wallet">;
+export type ListWalletsInput = Input<api.ListWalletsRequest, never>;
+export type MergeWalletsInput = Input<api.MergeWalletsRequest, "wallet" | "into" | "idempotencyKey">;
 export type StatementInput = Input<api.StatementRequest, "wallet">;
 export type GrantInput = Input<api.GrantRequest, "wallet" | "amountMinor" | "currency" | "idempotencyKey">;
 export type UpdateGrantInput = Input<api.UpdateGrantRequest, "wallet" | "grant" | "idempotencyKey">;
 export type VoidGrantInput = Input<api.VoidGrantRequest, "wallet" | "grant" | "idempotencyKey">;
 export type UndoVoidInput = Input<api.UndoVoidRequest, "wallet" | "grant" | "idempotencyKey">;
+export type SyncPaymentInput = Input<api.SyncPaymentRequest, "paymentId" | "wallet" | "amountMinor" | "currency" | "priceMinor" | "priceCurrency">;
+export type SetPlanInput = Input<api.SetPlanRequest, "wallet" | "plan" | "amountMinor" | "currency" | "idempotencyKey">;
+export type EndPlanInput = Input<api.EndPlanRequest, "wallet" | "plan" | "idempotencyKey">;
+export type TransferCreditsInput = Input<api.TransferCreditsRequest, "wallet" | "into" | "amountMinor" | "currency" | "idempotencyKey">;
+export type RedeemCodeInput = Input<api.RedeemCodeRequest, "wallet" | "code" | "idempotencyKey">;
 export type HoldInput = Input<api.HoldRequest, "jobId" | "wallet" | "amountMinor" | "currency" | "ttl">;
 export type SettleInput = Input<Omit<api.SettleRequest, "usage">, "jobId" | "amountMinor"> & { usage?: UsageInput };
 export type ReleaseHoldInput = Input<api.ReleaseHoldRequest, "jobId">;
@@ -37,19 +42,14 @@ export type GetJobInput = Input<api.GetJobRequest, "jobId">;
 type WithWallet<Response extends { wallet?: api.Wallet }> = Plain<Response> & { wallet: With<Plain<api.Wallet>, "policy"> };
 
 /**
- * The everyday calls of usage credits and gift cards. They take and return plain objects, with numbers for amounts and strings for enums.
+ * The calls of usage credits and gift cards. They take and return plain objects, with numbers for amounts and strings for enums.
  * Each ends after 5 seconds, unless the client has a `deadlineMs` or the call has a `timeoutMs`.
  */
 export class Wallets {
   private readonly call: PlainCall;
 
   constructor(transport: Transport, deadlineMs?: number) {
-    const call = plainCall(transport, deadlineMs);
-
-    this.call = (method, request, options) => {
-      checkAmount(request);
-      return call(method, request, options);
-    };
+    this.call = withAmountCheck(plainCall(transport, deadlineMs));
   }
 
   /** Creates an empty wallet. */
@@ -65,6 +65,16 @@ export class Wallets {
   /** Returns a wallet with its balance and grants. */
   async getWallet(request: GetWalletInput, options?: Options): Promise<WithWallet<api.GetWalletResponse>> {
     return (await this.call(methods.getWallet, request, options)) as WithWallet<api.GetWalletResponse>;
+  }
+
+  /** Returns a page of the tenant's wallets. */
+  async listWallets(request: ListWalletsInput, options?: Options): Promise<Plain<api.ListWalletsResponse>> {
+    return this.call(methods.listWallets, request, options);
+  }
+
+  /** Moves all credits of a wallet into another, and closes it. */
+  async mergeWallets(request: MergeWalletsInput, options?: Options): Promise<WithWallet<api.MergeWalletsResponse>> {
+    return (await this.call(methods.mergeWallets, request, options)) as WithWallet<api.MergeWalletsResponse>;
   }
 
   /** Returns a page of a wallet's rows, or its totals. `totalBy: "model"` adds up credits and tokens by model. */
@@ -90,6 +100,31 @@ export class Wallets {
   /** Returns the credits that voids have taken, or `amountMinor` of them. */
   async undoVoid(request: UndoVoidInput, options?: Options): Promise<WithWallet<api.UndoVoidResponse>> {
     return (await this.call(methods.undoVoid, request, options)) as WithWallet<api.UndoVoidResponse>;
+  }
+
+  /** Turns a payment into credits, and its refunds and disputes into voids. `Billing` calls it for you. */
+  async syncPayment(request: SyncPaymentInput, options?: Options): Promise<WithWallet<api.SyncPaymentResponse>> {
+    return (await this.call(methods.syncPayment, request, options)) as WithWallet<api.SyncPaymentResponse>;
+  }
+
+  /** Creates or changes a plan, which grants credits in every period. */
+  async setPlan(request: SetPlanInput, options?: Options): Promise<WithWallet<api.SetPlanResponse>> {
+    return (await this.call(methods.setPlan, request, options)) as WithWallet<api.SetPlanResponse>;
+  }
+
+  /** Stops a plan from granting further periods. */
+  async endPlan(request: EndPlanInput, options?: Options): Promise<WithWallet<api.EndPlanResponse>> {
+    return (await this.call(methods.endPlan, request, options)) as WithWallet<api.EndPlanResponse>;
+  }
+
+  /** Moves credits into another wallet. */
+  async transferCredits(request: TransferCreditsInput, options?: Options): Promise<WithWallet<api.TransferCreditsResponse>> {
+    return (await this.call(methods.transferCredits, request, options)) as WithWallet<api.TransferCreditsResponse>;
+  }
+
+  /** Turns a campaign's code into credits. */
+  async redeemCode(request: RedeemCodeInput, options?: Options): Promise<WithWallet<api.RedeemCodeResponse>> {
+    return (await this.call(methods.redeemCode, request, options)) as WithWallet<api.RedeemCodeResponse>;
   }
 
   /** Creates a gift card once its buyer has paid. Anyone who knows the `code` can spend the card, so do not log it. */
@@ -140,15 +175,5 @@ export class Wallets {
   /** Returns the attempts of a charge. */
   async getJob(request: GetJobInput, options?: Options): Promise<Plain<api.GetJobResponse>> {
     return this.call(methods.getJob, request, options);
-  }
-}
-
-/** Rejects an amount that is null or undefined, as after a failed lookup. The API would read it as 0, which bills nothing or refunds everything. */
-function checkAmount(request: object): void {
-  for (const [name, amount] of Object.entries(request ?? {})) {
-    const isAmount = /^(amount|total)(Minor|_minor)$/.test(name);
-    if (isAmount && (amount === null || amount === undefined)) {
-      throw new CofferError(invalidArgument(`${name} is ${amount} (allowed: an integer, in minor units)`), 0, false);
-    }
   }
 }

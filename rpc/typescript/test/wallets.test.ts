@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { create, type DescMethod } from "@bufbuild/protobuf";
 import type { Transport } from "@connectrpc/connect";
 
-import { type ChargeRequest, JobState, type SellGiftCardRequest } from "../src/index.js";
+import { type ChargeRequest, CreditService, JobState, type SellGiftCardRequest } from "../src/index.js";
 import { Wallets } from "../src/wallets.js";
 
 /** Returns calls that all get this response, and what they have sent. */
@@ -44,6 +44,11 @@ test("the calls of wallets have the API's names and a default deadline", async (
   const names = "CreateWallet GetWallet Statement Grant UpdateGrant VoidGrant UndoVoid Hold Settle ReleaseHold Charge Refund Reclaim GetJob"
     + " UpdateWallet SellGiftCard ExtendGiftCard ReplaceGiftCard";
   assert.deepEqual(sent.map(({ name, timeoutMs }) => [name, timeoutMs]), names.split(" ").map((name) => [name, 5000]));
+});
+
+test("wallets has every call of its service", () => {
+  const missing = CreditService.methods.filter(({ localName }) => !(localName in Wallets.prototype));
+  assert.deepEqual(missing.map(({ name }) => name), []);
 });
 
 test("a delivered charge states its usage in numbers", async () => {
