@@ -23,6 +23,8 @@ type BudgetView struct {
 	// Into is the wallet that [Command.Recipient] names, and IntoBucket its bucket. Both are nil if it is absent.
 	Into       *Budget
 	IntoBucket *Bucket
+	// Late is set for the grant of a payment that a renewal has replaced already.
+	Late *Lateness
 	// Wallets is set if the budget is a wallet.
 	Wallets Wallets
 }
@@ -71,6 +73,8 @@ type BudgetReceipt struct {
 type GrantEffects struct {
 	// Forgiven counts the spent and held credits that a void has taken without a debt.
 	Forgiven int64
+	// Unstarted counts the credits that a void has taken of a payment's month before its start.
+	Unstarted int64
 	// Carried and Ended divide the unspent credits of the grants that a renewal replaces. Skipped names those that it could
 	// not replace.
 	Carried, Ended int64
@@ -110,6 +114,8 @@ type BudgetDecision struct {
 	Grant *BudgetReceipt
 	// Lots, if not nil, is applied instead of Entries, Grants and Wallet.
 	Lots *WalletChanges
+	// CarriedLate counts the credits that have carried over into the renewal of BudgetView.Late.
+	CarriedLate int64
 
 	// prolonged is the amount of the unspent and allocated credits whose expiry changes, or that an undo gives back.
 	prolonged int64

@@ -230,7 +230,8 @@ type Result struct {
 	Grants     []Grant
 	// Wallet holds a wallet's plans after a budget command. It may be nil if there are none.
 	Wallet *WalletState
-	// Effects is nil except for a renewal, an overage grant that has started, or a void that has forgiven credits.
+	// Effects is nil except for a renewal, an overage grant that has started, or a void that has forgiven credits
+	// or has taken some before their start.
 	Effects *GrantEffects
 }
 

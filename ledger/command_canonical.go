@@ -130,6 +130,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "replaces", omitTrailing: true},
 		{name: "carry_up_to_minor", def: "0", omitTrailing: true},
 		{name: "overage", omitTrailing: true},
+		{name: "payment", omitTrailing: true},
 	},
 	OpRefundOrder: {
 		{name: "payment_id"},
@@ -208,7 +209,7 @@ func (c *Command) addedValues(buf *[8]string) []string {
 		values = []string{itoa(c.TTL.Milliseconds()), itoa(int64(c.Priority)), strings.Join(c.Kinds, ","), formatTime(c.terms().Starts), formatTime(c.terms().Ends)}
 		values = append(values, flagValue(c.terms().Free), milliseconds(c.terms().Notice), c.terms().PaidBy, c.terms().Order, c.Price.canonical())
 		replaces, carryUpTo := c.Renewal().canonical()
-		values = append(values, replaces, carryUpTo, flagValue(c.terms().Overage))
+		values = append(values, replaces, carryUpTo, flagValue(c.terms().Overage), c.Payment())
 	case OpRefundOrder:
 		values = c.refundRequest().addedValues()
 	case OpCommitOrder:

@@ -57,7 +57,7 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 	}
 
 	expires := grantExpiry(c.terms(), c.TTL, v.Now)
-	if r := cmp.Or(checkFuture("expire_time", expires, v.Now), checkPaid(v, c), v.Buckets[0].admitPrice(c.Price)); r != nil {
+	if r := cmp.Or(c.checkExpiry(expires, v.Now), checkPaid(v, c), v.Buckets[0].admitPrice(c.Price)); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 
@@ -73,6 +73,14 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 
 	g := Grant{Key: c.ID, Priority: c.Priority, Expires: expires, Kinds: c.Kinds, Free: c.terms().Free, Amount: c.Amount}
 	return addCredits(v, c, g)
+}
+
+// checkExpiry rejects a grant that has ended, unless a payment has bought it.
+func (c *Command) checkExpiry(expires, now time.Time) *Rejection {
+	if c.Payment() != "" {
+		return nil
+	}
+	return checkFuture("expire_time", expires, now)
 }
 
 // checkPaid rejects the grant of a redemption whose order was refunded while the grant waited for approval.

@@ -35,6 +35,9 @@ type Terms struct {
 	Overage bool
 	// Renewal is set for a grant that ends others.
 	Renewal *Renewal
+	// Payment is the name of the payment that a grant belongs to, if package purchase has derived it. Such a grant may have
+	// ended already.
+	Payment string
 	// Free marks the credits of a grant or plan as not paid for.
 	Free bool
 	// Replaced makes a void take back the grant's expired credits too, because a new grant stands for all of it.
@@ -66,6 +69,9 @@ func (c *Command) terms() Terms {
 
 // Renewal returns what a Fund says of the grants that it replaces, or nil.
 func (c *Command) Renewal() *Renewal { return c.terms().Renewal }
+
+// Payment returns the [Terms.Payment] of a Fund, or "".
+func (c *Command) Payment() string { return c.terms().Payment }
 
 // onGrants reports whether o acts on one of a wallet's grants or plans.
 func (o Op) onGrants() bool { return o >= OpVoidGrant && o <= OpEndPlan || o == OpUndoVoid }

@@ -45,7 +45,14 @@ func addCredits(v *BudgetView, c *Command, g Grant) BudgetDecision {
 	w.markStoreCredit(v, c)
 	w.carryInto(l, staying, c.ID)
 
+	var carriedLate int64
+	if c.Payment() != "" {
+		carriedLate = w.endLate(v.Late, c.ID)
+	}
+
 	d := w.decision(v, c)
+	d.CarriedLate = carriedLate
+
 	switch {
 	case !arrival.Plain && w.home.Lots.Full():
 		return walletFull("wallet", v.Budget)

@@ -32,9 +32,12 @@ func undoVoid(v *BudgetView, c *Command) BudgetDecision {
 
 	var value int64
 	var r *Rejection
-	if c.Amount == 0 || target.isCancelledTotal(c) {
+	switch {
+	case c.Amount != 0 && w.voidedAhead(&target) > 0:
+		value, r = w.undoAhead(v, &target, c)
+	case c.Amount == 0 || target.isCancelledTotal(c):
 		value, r = w.undoWhole(v, &target, c)
-	} else {
+	default:
 		value, r = w.undoAmount(&target, c)
 	}
 	if r != nil {
@@ -48,9 +51,12 @@ func undoVoid(v *BudgetView, c *Command) BudgetDecision {
 		w.appendFunds(w.home, Entry{Type: EntryUndoVoid, RefersTo: target.seq, Cause: c.ID}, 0, false)
 	}
 
-	// A scheduled grant may have missed its start.
+	// A scheduled grant may have missed its start, and a payment's month also its end.
 	w.correlation = ""
 	w.renew()
+	if target.unstarted > 0 {
+		w.refresh()
+	}
 
 	d := w.voidDecision(v, c, &target, moved, expired)
 	d.prolonged = value

@@ -51,8 +51,8 @@ func voidGrant(v *BudgetView, c *Command) BudgetDecision {
 	}
 
 	d := w.voidDecision(v, c, &target, moved, expired)
-	if forgiven := w.lots.Forgiven(); forgiven > 0 {
-		return d.withEffects(GrantEffects{Forgiven: forgiven})
+	if forgiven := w.lots.Forgiven(); forgiven > 0 || target.unstarted > 0 {
+		return d.withEffects(GrantEffects{Forgiven: forgiven, Unstarted: target.unstarted})
 	}
 	return d
 }
@@ -139,6 +139,8 @@ type namedGrant struct {
 	seq    uint64
 	// undoable is set for a void that records what it takes.
 	undoable bool
+	// unstarted counts the credits of a payment's month that the command takes before their start, or gives back.
+	unstarted int64
 }
 
 // kind returns the given kind of void, or lots.Final if the void cannot be undone.

@@ -87,12 +87,15 @@ func (w *walletTx) stakesOf(g *namedGrant) (stakes []lots.Stake, _ *Rejection) {
 // 200 of the 1,000 credits, the first command takes 500, and the second nothing.
 func (w *walletTx) voidToTotal(g *namedGrant, c *Command) *Rejection {
 	total, scheduled := c.Terms.Total, findPlan(w.home.Plans(), g.name, false)
-	stated, granted := g.amounts()
+	stated, _ := g.amounts()
 
 	switch {
 	case stated > 0 && total > stated:
 		return Invalid("total_minor", itoa(total), "1 to "+itoa(stated), "exceeds the amount of grant "+Excerpt(g.name))
 	case g.isVoid() && !w.keptSpent(g):
+		return nil
+	case scheduled >= 0 && g.receipt.IsOfPayment():
+		w.voidAhead(g, c, scheduled)
 		return nil
 	case scheduled >= 0 && total < stated:
 		return notStarted(g.name)
@@ -102,14 +105,9 @@ func (w *walletTx) voidToTotal(g *namedGrant, c *Command) *Rejection {
 		return r
 	}
 
-	stakes, r := w.stakesOf(g)
+	gone, r := w.goneOf(g)
 	if r != nil {
 		return r
-	}
-
-	gone := granted
-	for _, s := range stakes {
-		gone -= s.Sum()
 	}
 
 	// What the refunds of a redemption have taken now stays gone, up to the total, if those refunds are undone.
@@ -119,13 +117,24 @@ func (w *walletTx) voidToTotal(g *namedGrant, c *Command) *Rejection {
 	return w.voidPart(g, c.takingUpTo(max(0, total-gone)))
 }
 
+// goneOf returns how much no void can take any more of a grant that has started.
+func (w *walletTx) goneOf(g *namedGrant) (int64, *Rejection) {
+	stakes, r := w.stakesOf(g)
+
+	_, gone := g.amounts()
+	for _, s := range stakes {
+		gone -= s.Sum()
+	}
+	return gone, r
+}
+
 // amounts returns the amount that a grant was requested with, and the one that it has granted. They differ for an overage,
-// and are 0 for an unknown grant.
+// and are 0 for an unknown grant. What a payment's month has lost before its start counts as granted.
 func (g *namedGrant) amounts() (stated, granted int64) {
 	if g.receipt != nil {
 		stated, _ = g.receipt.Amount()
 	}
-	if g.root == nil {
+	if g.root == nil || g.receipt.IsOfPayment() {
 		return stated, stated
 	}
 	return max(stated, g.root.Amount), g.root.Amount

@@ -46,7 +46,7 @@ func MovedAmount(c *Command, d *BudgetDecision) int64 {
 	// A void that forgives 1,000 spent credits changes no balance, and gives up their price all the same.
 	taken := o.Amount
 	if e := d.Result.Effects; e != nil {
-		taken += e.Forgiven
+		taken += e.Forgiven + e.Unstarted
 	}
 	if c.Terms.Size == InTotal { // like the amount that it stands for
 		taken += o.Expired

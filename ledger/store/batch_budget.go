@@ -15,6 +15,11 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 		return err
 	}
 
+	renewals, err := b.loadRenewals(c, &v)
+	if err != nil {
+		return err
+	}
+
 	var d ledger.BudgetDecision
 	if err := b.books.WithLots(func() { d = ledger.DecideBudget(&v, c) }); err != nil {
 		return err
@@ -31,6 +36,8 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 	if err := b.writeBudget(c, &v, &d, credited); err != nil {
 		return err
 	}
+
+	renewals.record(&d)
 	out.Result = d.Result
 	return nil
 }

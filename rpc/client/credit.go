@@ -30,6 +30,11 @@ func (c *Client) UndoVoid(ctx context.Context, req *cofferv1.UndoVoidRequest) (*
 	return call(ctx, c, kindCommand, c.credits.UndoVoid, req)
 }
 
+// SyncPayment grants the credits of a payment once, and voids the share of its refunds and disputes.
+func (c *Client) SyncPayment(ctx context.Context, req *cofferv1.SyncPaymentRequest) (*cofferv1.SyncPaymentResponse, error) {
+	return call(ctx, c, kindCommand, c.credits.SyncPayment, req)
+}
+
 // UpdateGrant changes a grant's expiry.
 func (c *Client) UpdateGrant(ctx context.Context, req *cofferv1.UpdateGrantRequest) (*cofferv1.UpdateGrantResponse, error) {
 	return call(ctx, c, kindCommand, c.credits.UpdateGrant, req)

@@ -1,14 +1,56 @@
 package server
 
 import (
+	"cmp"
 	"context"
-	"errors"
+	"fmt"
 
-	"connectrpc.com/connect"
-
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-func (s *creditService) SyncPayment(context.Context, *cofferv1.SyncPaymentRequest) (*cofferv1.SyncPaymentResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("this node cannot sync payments"))
+func (s *creditService) SyncPayment(ctx context.Context, m *cofferv1.SyncPaymentRequest) (*cofferv1.SyncPaymentResponse, error) {
+	report, r := convert.PaymentReportOf(tenantOf(ctx), m)
+	if r != nil {
+		return nil, r
+	}
+	report.By = callerFrom(ctx).Caller
+
+	grant := report.FirstGrant()
+	if r := checkBudget(grant.Budget); r != nil {
+		return nil, r
+	}
+	if err := s.checkIsWallet(ctx, grant.Budget); err != nil {
+		return nil, err
+	}
+	if report.Buys() {
+		if err := s.regions.CheckFunding(ctx, &grant); err != nil {
+			return nil, err
+		}
+	}
+
+	synced, err := s.store.SyncPayment(ctx, report)
+	if err != nil {
+		return nil, err
+	}
+
+	res := &cofferv1.SyncPaymentResponse{Replayed: synced.Commands == 0}
+	if p := synced.Payment; p != nil {
+		res.GrantedMinor, res.ReversedMinor = p.Credits, p.Reversed()
+		res.Warning = cmp.Or(report.Warning(p), tooManyReplaced(m))
+	}
+
+	res.Wallet, err = s.walletAfter(ctx, synced.Wallet)
+	if err != nil {
+		return nil, err
+	}
+	return res, nil
+}
+
+func tooManyReplaced(m *cofferv1.SyncPaymentRequest) string {
+	if len(m.GetReplaces()) <= ledger.MaxReplaced {
+		return ""
+	}
+	return fmt.Sprintf("the payment ends only the first %d that it replaces; the others last until they expire", ledger.MaxReplaced)
 }

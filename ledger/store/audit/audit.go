@@ -176,7 +176,7 @@ func (s *Auditor) Audit(ctx context.Context, progress func(phase string, done ui
 
 	err = runPhases(ctx,
 		a.readDismissed, a.runRounds, a.compareMoves, a.readArchive, a.readLimits, a.checkHolds, a.readCases, a.readAllocations, a.readTasks,
-		a.readFacts, a.readPayments, a.readSagas, a.readOrders, a.readCodes, a.readApprovals, a.readRegions, a.readChanged, a.readSinks,
+		a.readFacts, a.readPayments, a.readPurchases, a.readSagas, a.readOrders, a.readCodes, a.readApprovals, a.readRegions, a.readChanged, a.readSinks,
 		a.checkDerived,
 	)
 	if err != nil {

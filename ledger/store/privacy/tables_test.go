@@ -51,7 +51,7 @@ f  archive
 g* sagas
 h  - IDs and amounts of revisions, payments and refunds
 i  past usage
-j  - terms of imported balances, under keys that are also in the ledger
+j  - terms of imported balances and of payments for credits, under keys that are also in the ledger
 k* codes
 l  limits
 m* payments

@@ -204,6 +204,7 @@ const (
 	approvalMistake                 // RefundRequest.NeverReceived (format 10)
 	approvalEntered                 // RefundRequest.Provisional (format 11)
 	approvalStage                   // Command.Stage and Usage (format 11)
+	approvalPurchase                // Terms.Payment (format 11)
 )
 
 // EncodeApproval encodes an approval request.

@@ -6,7 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// All fields in this file require store format 10.
+// All fields in this file require store format 10, and receiptUnstarted format 11.
 
 // overages writes which scheduled grants bill overage.
 func (e *enc) overages(t tag, plans []ledger.Plan) {
@@ -56,6 +56,7 @@ func (e *enc) receiptBilling(r *ledger.BudgetReceipt) {
 		}
 		e.strs(x.Skipped)
 	})
+	e.tagged(receiptUnstarted, x != nil && x.Unstarted != 0, func() { e.svarint(x.Unstarted) })
 }
 
 func (d *dec) receiptBilling(r *ledger.BudgetReceipt) {
@@ -70,6 +71,9 @@ func (d *dec) receiptBilling(r *ledger.BudgetReceipt) {
 			Skipped: d.strs(ledger.MaxReplaced),
 		}
 	})
+	if x := r.Effects; x != nil {
+		d.tagged(receiptUnstarted, func() { x.Unstarted = d.svarint() })
+	}
 }
 
 // proposedBilling writes what a proposed command says of renewals, overage, forgiveness and a wallet's policy.

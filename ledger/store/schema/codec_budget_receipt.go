@@ -16,6 +16,7 @@ const (
 	receiptOverages
 	receiptScheduledOverage
 	receiptEffects
+	receiptUnstarted // format 11
 )
 
 // Encoding versions of a budget receipt. Each version adds fields to the previous one.

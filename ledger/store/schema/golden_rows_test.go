@@ -15,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/purchase"
 	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/report"
@@ -132,6 +133,7 @@ var rowTypes = map[string]rowType{
 	"EncodeMilestones":       milestonesRow(),
 	"EncodeOrderRefund":      row(EncodeOrderRefund, func(v []byte) (*revision.Refund, error) { return ref(DecodeOrderRefund("t", v)) }),
 	"EncodePast":             row(EncodePast, DecodePast),
+	"EncodePurchase":         row(EncodePurchase, func(v []byte) (*purchase.Purchase, error) { return DecodePurchase("t", "payment/p", v) }),
 	"EncodeOpening":          row(EncodeOpening, DecodeOpening),
 	"EncodePastUse":          row(EncodePastUse, DecodePastUse),
 	"EncodePause":            row(EncodePause, DecodePause),

@@ -11,6 +11,8 @@ import (
 // ended gets no grant, so nothing else would tell a later import its terms.
 //
 //	j, tenant, opening key
+//
+// [Purchases] shares the table.
 const tableOpening = "j"
 
 // Opening is the last record of an opening balance, without its amount.

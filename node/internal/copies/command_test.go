@@ -106,6 +106,7 @@ var usedBy = map[string][]ledger.Op{
 	"Terms.Spent":     ops("VOID_GRANT"),
 	"Terms.Total":     nil, // it depends on Terms.Size; see TestCopiesOfAVoid
 	"Terms.Overage":   ops("FUND"),
+	"Terms.Payment":   ops("FUND"),
 	"Terms.Size":      ops("VOID_GRANT UNDO_VOID"),
 	"Terms.Replaced":  ops("VOID_GRANT"),
 	"Terms.Successor": ops("VOID_GRANT"),
@@ -295,7 +296,7 @@ func TestGrantIsForwarded(t *testing.T) {
 	skip := func(path string) bool {
 		users, listed := usedBy[path]
 		notInRequest := slices.Contains([]string{"Correlation", "Term", "NeedsLive", "Terms.Name", "Terms.Order", "CallerKey"}, path)
-		rejectedInRedemption := path == "Terms.Renewal" || path == "Terms.Overage"
+		rejectedInRedemption := path == "Terms.Renewal" || path == "Terms.Overage" || path == "Terms.Payment"
 		return notInRequest || rejectedInRedemption || listed && !slices.Contains(users, ledger.OpFund)
 	}
 

@@ -20,6 +20,7 @@ type Wallet struct {
 
 	Create    walletCreate    `cmd:"" help:"Create an empty wallet."`
 	Grant     walletGrant     `cmd:"" help:"Add credits to a wallet."`
+	Sync      walletSync      `cmd:"" help:"Turn a payment into credits, with its refunds and disputes."`
 	Import    walletImport    `cmd:"" help:"Import gift cards and store credit from a CSV file."`
 	Void      walletVoid      `cmd:"" help:"Revoke one grant, or part of it."`
 	UndoVoid  walletUndoVoid  `cmd:"" help:"Give back what a void took."`

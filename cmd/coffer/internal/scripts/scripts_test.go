@@ -19,7 +19,7 @@ func TestMain(m *testing.M) { testengine.Main(m) }
 const root = "../../../.."
 
 // rulePackages holds the packages that list rules in doc.go and have their scripts in testdata.
-var rulePackages = []string{"ledger/order", "ledger/internal/revision", "ledger/internal/account", "ledger/internal/basket", "ledger/internal/lots"}
+var rulePackages = []string{"ledger/order", "ledger/internal/revision", "ledger/internal/account", "ledger/internal/basket", "ledger/internal/lots", "ledger/purchase"}
 
 // explorers holds the packages whose testdata has samples of the scripts that they print.
 var explorers = []string{"node/internal/explorer", "ledger/internal/explorer"}

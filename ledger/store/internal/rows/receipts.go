@@ -30,6 +30,16 @@ func (s *Rows) prefetchReceipts(c *ledger.Command) {
 	if void := c.Replacement(); void != nil {
 		s.prefetchReceipts(void)
 	}
+	if payment := c.Payment(); payment != "" {
+		s.PrefetchPurchases(c.Budget.Tenant, payment)
+	}
+}
+
+// PrefetchReceipts issues the reads of the receipts with some keys. Load and LoadReceipts wait for them.
+func (s *Rows) PrefetchReceipts(tenant string, keys ...string) {
+	for _, key := range keys {
+		s.prefetchReceipt(tenant, key, "")
+	}
 }
 
 // LoadReceipts reads the receipts of budget commands that follow from those of the batch.

@@ -1,5 +1,5 @@
 // Package rows caches the rows of commands within one transaction attempt: reservations with their allocations, the
-// receipts of budget commands, and the rows of whole orders.
+// receipts of budget commands, payments for credits, and the rows of whole orders.
 package rows
 
 import (
@@ -31,6 +31,7 @@ type Rows struct {
 	corrections map[ledger.OrderKey]kv.Value
 
 	receipts    cell.Map[receiptID, Receipt]
+	purchases   cell.Map[receiptID, purchaseRow]
 	allocations cell.Map[allocationID, cell.Cell[*ledger.Allocation]]
 	splits      cell.Map[allocationID, cell.Cell[*ledger.Split]]
 
@@ -177,6 +178,7 @@ func (s *Rows) Apply(c *ledger.Command, d *ledger.Decision, row *Row) {
 // Flush writes the changed rows. If record is set, it returns the reservations that it stored.
 func (s *Rows) Flush(record bool) (written []kv.KeyValue) {
 	s.flushOrders()
+	s.flushPurchases()
 
 	var buf []byte
 	for _, row := range s.sorted {
