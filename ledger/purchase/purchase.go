@@ -85,8 +85,8 @@ func (p *Purchase) adopt(reported Terms, grant *ledger.BudgetReceipt) {
 	p.Months = 1
 }
 
-// Differences names the fields of a report in which other terms differ.
-func (t *Terms) Differences(other *Terms) (fields []string) {
+// differences names the fields of a report in which other terms differ.
+func (t *Terms) differences(other *Terms) (fields []string) {
 	for _, term := range []struct {
 		field string
 		same  bool

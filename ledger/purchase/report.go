@@ -78,9 +78,15 @@ func checkID(field, id string) *ledger.Rejection {
 	return ledger.CheckID(field, ledger.Truncate(id, ledger.MaxIDBytes))
 }
 
-// Warning says what the payment has not taken from the report, or is empty.
-func (r *Report) Warning(p *Purchase) string {
-	fields := p.Differences(&r.Terms)
+// Warning says what the payment has not taken from the report, or is empty. owner has the payment's credits now, so a report
+// may name it after a merge.
+func (r *Report) Warning(p *Purchase, owner ledger.BudgetID) string {
+	reported := r.Terms
+	if reported.Wallet == owner.String() {
+		reported.Wallet = p.Wallet
+	}
+
+	fields := p.differences(&reported)
 	if len(fields) == 0 {
 		return ""
 	}

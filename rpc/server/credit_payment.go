@@ -38,7 +38,7 @@ func (s *creditService) SyncPayment(ctx context.Context, m *cofferv1.SyncPayment
 	res := &cofferv1.SyncPaymentResponse{Replayed: synced.Commands == 0}
 	if p := synced.Payment; p != nil {
 		res.GrantedMinor, res.ReversedMinor = p.Credits, p.Reversed()
-		res.Warning = cmp.Or(report.Warning(p), tooManyReplaced(m))
+		res.Warning = cmp.Or(report.Warning(p, synced.Wallet), tooManyReplaced(m))
 	}
 
 	res.Wallet, err = s.walletAfter(ctx, synced.Wallet)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -63,4 +64,35 @@ func payOverage(s *solo) {
 		s.abort("%d credits are billed for %d, want 270 for 540", bill.GetOverageMinor(), bill.GetOveragePriceMinor())
 	}
 	s.expectCredits(wallet, 0, nil)
+}
+
+// syncPayments reports a renewal before the invoice that it replaces, and then a dispute of three months that is won.
+func syncPayments(s *solo) {
+	wallet := s.ownWalletIn(credits, "wallet", nil)
+	sync := func(id string, amount, balance int64, request *cofferv1.SyncPaymentRequest) {
+		request.PaymentId, request.Wallet, request.Paid = s.key(id), wallet, true
+		request.AmountMinor, request.Currency, request.PriceMinor, request.PriceCurrency = amount, credits, 2*amount, currency
+
+		if got := must(s.operator, (*api).SyncPayment, request).GetWallet().GetBalanceMinor(); got != balance {
+			s.abort("payment %s leaves a balance of %d, want %d", id, got, balance)
+		}
+		s.pause(0, 2*time.Second)
+	}
+
+	month := durationpb.New(46 * 24 * time.Hour)
+	sync("february", 100, 100, &cofferv1.SyncPaymentRequest{ValidFor: month, Replaces: []string{s.key("january")}, CarryUpToMinor: 30})
+	sync("january", 80, 130, &cofferv1.SyncPaymentRequest{ValidFor: month})
+
+	start := timestamppb.New(time.Now().Add(-time.Hour))
+	quarter := func(reversed ...int64) *cofferv1.SyncPaymentRequest {
+		request := &cofferv1.SyncPaymentRequest{StartTime: start, ValidFor: durationpb.New(107 * 24 * time.Hour), Months: 3}
+		for _, amount := range reversed {
+			request.Reversals = append(request.Reversals, &cofferv1.CreditReversal{Id: "dispute", AmountMinor: amount})
+		}
+		return request
+	}
+
+	sync("quarter", 150, 180, quarter())
+	sync("quarter", 150, 160, quarter(240))
+	sync("quarter", 150, 180, quarter(240, -240))
 }

@@ -57,6 +57,7 @@ var solos = map[string]func(*solo){
 	"work beyond a balance":  settleBeyondBalance,
 	"renewed subscriptions":  renewAndRefund,
 	"billed overage":         payOverage,
+	"synced payments":        syncPayments,
 	"work left unpaid":       settleUnpaidWork,
 	"work after a void":      succeedAfterVoid,
 	"wallets moved in":       moveIn,
