@@ -107,7 +107,10 @@ func (s *Store) Import(ctx context.Context, req Import) (results []Imported, err
 
 	var m *importer
 	err = s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
-		m = &importer{batch: s.newBatch(tx, s.db.Now()), req: &req, seen: map[string]bool{}, newCards: map[ledger.BudgetID]int{}}
+		m = &importer{
+			batch: s.newBatch(tx, s.db.Now()), req: &req,
+			seen: map[string]bool{}, cards: map[ledger.BudgetID]bool{}, newCards: map[ledger.BudgetID]int{},
+		}
 		if results, err = m.importAll(); err != nil {
 			return err
 		}
@@ -157,6 +160,8 @@ type importer struct {
 	secret *coupon.Secret
 	// seen holds the identities of the records so far. A second record would be decided on outdated reads.
 	seen map[string]bool
+	// cards holds the wallets for which a record has a code.
+	cards map[ledger.BudgetID]bool
 	// commands lists every command that a record may run.
 	commands    []*ledger.Command
 	codeBatches cell.Map[string, cell.Cell[*coupon.Batch]]

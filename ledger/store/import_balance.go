@@ -52,8 +52,8 @@ type balanceImport struct {
 	previous *schema.Opening
 	// inferred is set if that record is from before format 5.
 	inferred bool
-	// namesCard is set if a new balance of store credit has the name of a gift card.
-	namesCard bool
+	// namesake is nil unless the balance has no code, and was not imported before.
+	namesake *namesake
 }
 
 func (o *OpeningBalance) key(version int) string {
@@ -73,6 +73,7 @@ func (m *importer) planBalance(r kv.Reader, o OpeningBalance, card *coupon.Recor
 			w.Wallet = w.code.wallet(m.req.Tenant)
 		}
 		w.code.Budget = w.Wallet
+		m.cards[w.Wallet] = true
 		w.Disabled = w.Disabled || record.State == coupon.Revoked
 		w.Expired = w.Expired || record.State == coupon.Expired
 	}
@@ -93,13 +94,10 @@ func (m *importer) planBalance(r kv.Reader, o OpeningBalance, card *coupon.Recor
 		return nil, err
 	}
 
-	// A balance with a grant name may come from the export of that very card.
-	if isNewCredit := card == nil && version == 0 && w.Grant == ""; isNewCredit {
-		codes, _, err := r.Range(m.s.keys.CodesOf(w.Wallet, coupon.GiftCard).All(), kv.RangeOptions{Limit: 1}).Wait()
-		if err != nil {
+	if isNewCredit := card == nil && version == 0; isNewCredit {
+		if w.namesake, err = m.readNamesake(r, w.Wallet); err != nil {
 			return nil, err
 		}
-		w.namesCard = len(codes) > 0
 	}
 
 	if rej := m.planCommands(w, version); rej != nil {
@@ -330,19 +328,21 @@ func (m *importer) checkWallet(w *balanceImport, wallet *ledger.Budget) error {
 	reject := func(code ledger.Code, message string) error {
 		return &ledger.Rejection{Code: code, Field: "wallet", Value: name, Message: message}
 	}
+	joinsCard := w.namesake != nil && (w.namesake.isCard(wallet) || m.cards[w.Wallet])
+
 	switch {
 	case wallet.Kind != ledger.KindWallet:
 		return reject(ledger.BudgetKindMismatch, "is a promotion budget")
 	case wallet.Currency != w.Currency:
 		return reject(ledger.CurrencyMismatch, "is in "+wallet.Currency+", not "+w.Currency)
-	case w.create != nil, w.void == nil && w.fund == nil:
+	case w.create != nil && !joinsCard, w.void == nil && w.fund == nil:
 		return nil
 	case wallet.State == ledger.BudgetClosed:
 		return &ledger.Rejection{
 			Code: ledger.BudgetClosedCode, Field: "wallet", Value: name, Message: "is closed",
 			Instead: "remove the record; if the wallet was merged, void or grant the difference in its successor",
 		}
-	case w.namesCard: // whoever has the card's code could spend the customer's credit
+	case joinsCard: // whoever has the card's code could spend the customer's credit
 		return &ledger.Rejection{
 			Code: ledger.BudgetKindMismatch, Field: "wallet", Value: name, Message: "is a gift card",
 			Instead: "give store credit another wallet name; if the balance belongs to the card, add its code to the record",

@@ -1,0 +1,45 @@
+package store
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// namesake is what is known of the wallet that a new balance of store credit names.
+type namesake struct {
+	codes []coupon.Code
+	// imported is set if the wallet has had a record without a grant name, as Coffer's export has for every wallet.
+	imported bool
+}
+
+func (m *importer) readNamesake(r kv.Reader, wallet ledger.BudgetID) (*namesake, error) {
+	keys := m.s.keys
+	opening := r.Get(keys.Opening(wallet, ""))
+
+	entries, _, err := r.Range(keys.CodesOf(wallet, coupon.GiftCard).All(), kv.RangeOptions{Limit: cardsPerTarget}).Wait()
+	if err != nil {
+		return nil, err
+	}
+
+	n := &namesake{}
+	if _, n.imported, err = opening.Wait(); err != nil {
+		return nil, err
+	}
+	n.codes, err = schema.Codes.ResolveAll(keys, r, entries)
+	return n, err
+}
+
+// isCard reports whether the wallet is a gift card that takes no balance without its code.
+//
+// Coffer's own export lists the cards without their codes, which follow in another file. A card that has moved in so also
+// takes the rows of the next export, such as a top-up.
+func (n *namesake) isCard(wallet *ledger.Budget) bool {
+	cameWithWallet := func(c coupon.Code) bool { return !c.Created.After(wallet.Created) }
+
+	movedIn := n.imported && !slices.ContainsFunc(n.codes, cameWithWallet)
+	return len(n.codes) > 0 && !movedIn
+}
