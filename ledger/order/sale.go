@@ -89,6 +89,15 @@ func (o *Order) Sale() *Sale {
 	return o.saleOf(s, summary.Order.Bill.Verdict)
 }
 
+// Goods returns what the kept goods cost after discounts and without tax, or nil if the order has no priced lines.
+func (o *Order) Goods() *int64 {
+	lines := o.standing().Lines()
+	if lines == nil {
+		return nil
+	}
+	return new(lines.Goods())
+}
+
 func (o *Order) saleOf(s revision.Standing, verdict ledger.Verdict) *Sale {
 	a := s.Account
 	sale := &Sale{

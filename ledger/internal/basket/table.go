@@ -117,12 +117,15 @@ func (t *Table) Share(column int) int64 {
 // Price returns the price of all lines.
 func (t *Table) Price() int64 { return sum(t.each(t.PriceOf)) }
 
-// Paid returns what the customer has given for all lines, in money and from wallets. A sock of 20.00 with a discount of
+// Paid returns what the customer has given for all lines.
+func (t *Table) Paid() int64 { return sum(t.each(t.PaidFor)) }
+
+// PaidFor returns what the customer has given for a line, in money and from wallets. A sock of 20.00 with a discount of
 // 2.00 and a tax of 1.44 has the price 21.44, of which the customer has paid 19.44.
-func (t *Table) Paid() (paid int64) {
+func (t *Table) PaidFor(l *Line) (paid int64) {
 	for column, p := range t.Payers {
 		if p.Kind == Money || p.Kind == Wallet {
-			paid += t.Share(column)
+			paid += l.Shares[column]
 		}
 	}
 	return paid

@@ -19,6 +19,18 @@ func (l Lines) TaxOf(kept *basket.Line) int64 {
 	return ledger.Apportion(b.Taxes[i], []int64{kept.Quantity, returned})[0]
 }
 
+// Goods returns what the customer has given for the goods that they keep, in money and from wallets. Tax, shipping and
+// bought gift cards are no goods. A coat of 120 with a discount of 18 and a tax of 10.20 counts 102.
+func (l Lines) Goods() (sum int64) {
+	t := l.Table()
+	for i := range t.Lines {
+		if line := &t.Lines[i]; !line.Shipping && !line.GiftCard {
+			sum += max(0, t.PaidFor(line)-l.TaxOf(line)) // goodwill may have left less than the tax
+		}
+	}
+	return sum
+}
+
 // KeptTaxes returns, for each line of an edit, the tax of the paid units that it keeps or replaces. A blouse of 110 keeps the
 // 10 of a shirt of 110. At any other price it gets 0, because only the shop knows the rate.
 func (l Lines) KeptTaxes(lines []ledger.PricedLine) []int64 {

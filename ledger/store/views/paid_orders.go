@@ -76,6 +76,8 @@ type PaidOrder struct {
 	Email        string
 	Paid         time.Time
 	order.Sale
+	// Goods is that of [order.Order.Goods]. It is nil if the Sale has only a verdict.
+	Goods *int64
 }
 
 // OrderPage is one page of paid orders.
@@ -94,7 +96,11 @@ func (s *Views) PaidOrders(ctx context.Context, q OrderQuery, p db.Page) (page O
 	page.Next = next
 	for _, o := range orders {
 		buyer := buyerOf(o)
-		page.Orders = append(page.Orders, PaidOrder{ID: o.ID, Customer: buyer.Customer, Email: buyer.Email, Paid: o.Paid, Sale: s.saleOf(ctx, o)})
+		paid := PaidOrder{ID: o.ID, Customer: buyer.Customer, Email: buyer.Email, Paid: o.Paid, Sale: s.saleOf(ctx, o)}
+		if hasAccount := paid.Currency != ""; hasAccount {
+			paid.Goods = o.Goods()
+		}
+		page.Orders = append(page.Orders, paid)
 	}
 	return page, ctx.Err()
 }

@@ -13,7 +13,7 @@ func OrderPageOf(page *views.OrderPage) *cofferv1.ListOrdersResponse {
 		m.Orders = append(m.Orders, &cofferv1.PaidOrder{
 			OrderId: o.ID, PayTime: Timestamp(o.Paid), Customer: o.Customer, Verdict: orderVerdicts.To(o.Verdict), Currency: o.Currency,
 			SalesMinor: o.Gross, TotalMinor: o.Total, DiscountsMinor: o.Discounts, WalletsMinor: o.Wallets, OwedMinor: o.Owed,
-			ToCollectMinor: o.ToCollect, WrittenOffMinor: o.WrittenOff, Email: o.Email,
+			ToCollectMinor: o.ToCollect, WrittenOffMinor: o.WrittenOff, Email: o.Email, GoodsMinor: o.Goods,
 		})
 	}
 	return m

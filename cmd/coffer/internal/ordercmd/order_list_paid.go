@@ -38,8 +38,8 @@ func printPaidOrders(c *cli.Context, orders []*cofferv1.PaidOrder) {
 		return
 	}
 
-	t := c.Table([]string{"order", "paid", "customer", "total", "discounts", "wallets", "owed", "currency", "verdict"},
-		"total", "discounts", "wallets", "owed")
+	t := c.Table([]string{"order", "paid", "customer", "total", "discounts", "goods", "wallets", "owed", "currency", "verdict"},
+		"total", "discounts", "goods", "wallets", "owed")
 	for _, o := range orders {
 		amount := func(minor int64) string {
 			if o.GetCurrency() == "" {
@@ -48,13 +48,18 @@ func printPaidOrders(c *cli.Context, orders []*cofferv1.PaidOrder) {
 			return terminal.Major(minor, o.GetCurrency())
 		}
 
+		goods := ""
+		if o.GoodsMinor != nil {
+			goods = amount(o.GetGoodsMinor())
+		}
+
 		verdict := ""
 		if o.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_UNSPECIFIED { // reservations have none
 			verdict = terminal.Enum(o.GetVerdict(), "ORDER_VERDICT_")
 		}
 
 		t.Row(o.GetOrderId(), terminal.Timestamp(o.GetPayTime()), o.GetCustomer(),
-			amount(o.GetTotalMinor()), amount(o.GetDiscountsMinor()), amount(o.GetWalletsMinor()), amount(o.GetOwedMinor()),
+			amount(o.GetTotalMinor()), amount(o.GetDiscountsMinor()), goods, amount(o.GetWalletsMinor()), amount(o.GetOwedMinor()),
 			o.GetCurrency(), verdict)
 	}
 	t.Print()
