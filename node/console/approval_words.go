@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // This file puts an approval request into the words of the form that has made it.
@@ -34,9 +35,13 @@ func waiverOf(r *cofferv1.Approval) string { return requestValue(r, "waiver") }
 // approvalSummary describes what a request is for.
 func approvalSummary(r *cofferv1.Approval) string {
 	operation := capitalize(enumLabel(r.GetOperation()))
+	code, isAboutCode := convert.CodeOfApproval(r)
+
 	switch {
 	case r.GetPolicy() != nil:
 		return "Change the approval policy"
+	case isAboutCode:
+		return "Change the code " + code
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_UPDATE && changesDiscount(r):
 		return "Change the discount of " + r.GetBudget()
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT, r.GetOrderId() == "":
@@ -81,7 +86,13 @@ func requestReference(r *cofferv1.Approval) string {
 	return displayReason(r.GetId())
 }
 
-// shownElsewhere lists the fields that a request's summary, amount or discount says already.
+// requestOffers lists what a campaign or a code gives now, and what it gives once the request is approved.
+func requestOffers(r *cofferv1.Approval) []labeledText {
+	offers := []labeledText{{"Offer now", r.GetOffer()}, {"Requested offer", r.GetNewOffer()}}
+	return slices.DeleteFunc(offers, func(o labeledText) bool { return o.Text == "" })
+}
+
+// shownElsewhere lists the fields that a request's summary, amount or offer says already.
 var shownElsewhere = []string{
 	"amount_minor", "currency", storedDiscount, storedAutomatic, "waiver", "everything", "reversal", "never_received",
 }

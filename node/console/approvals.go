@@ -54,6 +54,8 @@ type approvalData struct {
 	Customer string
 	// Terms lists the request's details.
 	Terms []labeledText
+	// Offers has the sentences of a request about a campaign or a code.
+	Offers []labeledText
 }
 
 func (v *visit) loadApproval() (*cofferv1.Approval, error) {
@@ -67,7 +69,7 @@ func (v *visit) approval() (*page, error) {
 		return nil, err
 	}
 	r := res.GetApproval()
-	d := &approvalData{}
+	d := &approvalData{Offers: requestOffers(r)}
 	if err := d.load(v, r); err != nil {
 		return nil, err
 	}
@@ -83,13 +85,6 @@ func (v *visit) approval() (*page, error) {
 		d.Terms = append(d.Terms, labeledText{"Including earlier amounts", money.Text(r.GetTotalMinor(), r.GetCurrency())})
 	}
 	d.Terms = append(d.Terms, labeledText{"Campaign or wallet", r.GetBudget()}, labeledText{"Reference", requestReference(r)})
-	if changesDiscount(r) {
-		offer, err := v.requestedOffer(r)
-		if err != nil {
-			return nil, err
-		}
-		d.Terms = append(d.Terms, labeledText{"Discount", offer})
-	}
 	d.Terms = append(d.Terms, requestTerms(r, cmp.Or(r.GetCurrency(), d.Case.GetCurrency()))...)
 	if p := r.GetPolicy(); p != nil && len(p.GetRules()) == 0 {
 		d.Terms = append(d.Terms, labeledText{"Rules", "none: only the requests of proposers need approval"})
@@ -142,6 +137,7 @@ func (v *visit) approvalForm(verb string) (*confirmation, *cofferv1.Approval, er
 	if customer != "" {
 		form.Summary = []labeledText{{"Customer", customer}}
 	}
+	form.Summary = append(form.Summary, requestOffers(r)...)
 
 	if row.Case != nil {
 		form.Text += " " + row.Repair

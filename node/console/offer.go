@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -50,28 +49,4 @@ func storedOfferText(value, currency string) string {
 // changesDiscount reports whether an approval request sets or removes a campaign's discount.
 func changesDiscount(r *cofferv1.Approval) bool {
 	return slices.ContainsFunc(r.GetValues(), func(f *cofferv1.ApprovalValue) bool { return f.GetField() == storedDiscount })
-}
-
-// requestedOffer describes the discount that an approval request gives a campaign.
-func (v *visit) requestedOffer(r *cofferv1.Approval) (string, error) {
-	values := map[string]string{}
-	for _, f := range r.GetValues() {
-		unquoted, err := strconv.Unquote(f.GetValue()) // only an update quotes its values
-		if err != nil {
-			unquoted = f.GetValue()
-		}
-		values[f.GetField()] = unquoted
-	}
-
-	d := discount.Parse(values[storedDiscount])
-	if d == nil {
-		return cmp.Or(values[storedDiscount], "none"), nil
-	}
-	d.Automatic = values[storedAutomatic] == "true"
-
-	if currency := values["currency"]; currency != "" { // the request creates the campaign
-		return discount.Describe(d, currency), nil
-	}
-	b, err := v.getCampaign(r.GetBudget())
-	return discount.Describe(d, b.GetCurrency()), err
 }

@@ -350,6 +350,18 @@ func TestChangeNamesAndClearsOwnDiscounts(t *testing.T) {
 	o.wantDue(9300, "VIP")
 }
 
+func TestApprovalOfALaunchShowsItsOffer(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	b, approver := o.browserOf(t, "marketing"), o.browserOf(t, "approver")
+	o.must(o.Approvals.SetPolicy(t.Context(), approval.Policy{Tenant: tenant, Rules: []approval.Rule{{Op: ledger.OpFund}}}, ledger.Caller{Person: "ana"}))
+	id := b.fill(b.open(newSpring + "offer=percent&percent=90&code=SAVE")).url.Query().Get("id")
+
+	for _, page := range []string{"approvals", "approval?id=" + id, "approve?seen=1&id=" + id} {
+		approver.open(page).has(t, "90% off")
+	}
+}
+
 func TestChangeOfDiscountNeedsApproval(t *testing.T) {
 	t.Parallel()
 	for _, op := range []ledger.Op{ledger.OpUpdate, ledger.OpLimit} {
@@ -365,7 +377,7 @@ func TestChangeOfDiscountNeedsApproval(t *testing.T) {
 
 		const offer = "30.00 BRL off goods not tagged saldão (combines with other discounts)"
 		request := approver.open("approval?id=" + id)
-		request.has(t, "Change the discount of SPRING", offer)
+		request.has(t, "Change the discount of SPRING", "Requested offer", offer)
 		request.lacks(t, "amount_minor")
 
 		confirmation := approver.open("approve?seen=1&id=" + id)

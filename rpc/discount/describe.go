@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -20,6 +21,21 @@ func Describe(d *cofferv1.Discount, currency string) string {
 
 // DescribeTerms is like Describe, for a sentence that goes on to say whether the offer needs a code.
 func DescribeTerms(d *cofferv1.Discount, currency string) string { return describe(d, currency) }
+
+// None is the sentence for a campaign or a code without a discount.
+const None = "no discount"
+
+// Schedule returns the clauses that end an offer's sentence, such as "; starts 2026-11-27 05:00:00 UTC". A zero time has none.
+func Schedule(starts, ends time.Time) (clauses string) {
+	const layout = time.DateTime + " UTC"
+	if !starts.IsZero() {
+		clauses += "; starts " + starts.UTC().Format(layout)
+	}
+	if !ends.IsZero() {
+		clauses += "; ends " + ends.UTC().Format(layout)
+	}
+	return clauses
+}
 
 func describe(d *cofferv1.Discount, currency string, traits ...string) string {
 	if d == nil {

@@ -115,38 +115,39 @@ func (s *approvalService) ListApprovals(ctx context.Context, m *cofferv1.ListApp
 	if err != nil {
 		return nil, err
 	}
-	visible := make([]bool, len(all))
-	err = db.Overlap(ctx, len(all), concurrentApprovalReads, func(i int) (err error) {
-		visible[i], err = s.visible(ctx, all[i])
-		return err
-	})
+	subjects, err := s.store.SubjectsOf(ctx, all)
 	if err != nil {
 		return nil, err
 	}
+
 	res := &cofferv1.ListApprovalsResponse{NextPageToken: next}
 	for i, r := range all {
-		if visible[i] {
-			res.Approvals = append(res.Approvals, convert.ApprovalOf(s.store.Now(), r))
+		if maySeeRequest(ctx, r, subjects[i]) {
+			res.Approvals = append(res.Approvals, convert.ApprovalOf(s.store.Now(), r, subjects[i]))
 		}
 	}
 	return res, nil
 }
 
-// concurrentApprovalReads bounds the budgets that one list of requests reads at once.
-const concurrentApprovalReads = 32
-
-// visible reports whether the caller may see a request. Marketing sees none about an order, a payment or a wallet.
-func (s *approvalService) visible(ctx context.Context, r *approval.Request) (bool, error) {
+// maySeeRequest reports whether the caller may see a request. Marketing sees none about an order, a payment or a wallet.
+func maySeeRequest(ctx context.Context, r *approval.Request, subject store.Subject) bool {
 	switch c := &r.Command; {
 	case hasRoleOrIsOperator(ctx, procedures.Readers|procedures.OrderStaff):
-		return true, nil
+		return true
 	case c.Key.Order != "", c.Op == ledger.OpSettlePayment, c.Op == ledger.OpChannel, c.Kind == ledger.KindWallet:
-		return false, nil
-	case r.Budget.IsZero():
-		return true, nil
+		return false
 	}
-	wallet, err := hasKind(ctx, s.store, r.Budget, ledger.KindWallet)
-	return !wallet, err
+
+	isAboutWallet := !r.Budget.IsZero() && subject.Budget != nil && subject.Budget.Kind == ledger.KindWallet
+	return !isAboutWallet && !subject.Corrupt
+}
+
+func (s *approvalService) subjectOf(ctx context.Context, r *approval.Request) (store.Subject, error) {
+	subjects, err := s.store.SubjectsOf(ctx, []*approval.Request{r})
+	if err != nil {
+		return store.Subject{}, err
+	}
+	return subjects[0], nil
 }
 
 func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprovalRequest) (*cofferv1.GetApprovalResponse, error) {
@@ -154,11 +155,11 @@ func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprov
 	if err != nil {
 		return nil, err
 	}
-	visible, err := s.visible(ctx, r)
+	subject, err := s.subjectOf(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	if !visible {
+	if !maySeeRequest(ctx, r, subject) {
 		return nil, roleDenied(ctx, "may see only requests about campaigns", procedures.Readers|procedures.OrderStaff|access.Operator)
 	}
 
@@ -167,7 +168,9 @@ func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprov
 		_, refusal := r.Vote(now, &approval.Vote{Version: r.Version, Person: by.Person, Roles: by.roles.Names(), Rejects: rejects})
 		return refusal != nil && refusal.Code == ledger.PermissionDenied
 	}
-	res := &cofferv1.GetApprovalResponse{Approval: convert.ApprovalOf(now, r), ApproveDenied: by.unnamed || denies(false), RejectDenied: denies(true)}
+	res := &cofferv1.GetApprovalResponse{
+		Approval: convert.ApprovalOf(now, r, subject), ApproveDenied: by.unnamed || denies(false), RejectDenied: denies(true),
+	}
 	return res, s.addReason(ctx, &r.Command, res.GetApproval())
 }
 
@@ -234,8 +237,10 @@ func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveReques
 			return nil, err
 		}
 	}
-	res.Approval = convert.ApprovalOf(s.store.Now(), r)
-	return res, nil
+
+	subject, err := s.subjectOf(ctx, r)
+	res.Approval = convert.ApprovalOf(s.store.Now(), r, subject)
+	return res, err
 }
 
 // confirmRegions asks the other regions to apply an approved change that affects them, and returns their confirmations.
@@ -315,5 +320,7 @@ func (s *approvalService) Reject(ctx context.Context, m *cofferv1.RejectRequest)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.RejectResponse{Approval: convert.ApprovalOf(s.store.Now(), r)}, nil
+
+	subject, err := s.subjectOf(ctx, r)
+	return &cofferv1.RejectResponse{Approval: convert.ApprovalOf(s.store.Now(), r, subject)}, err
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -138,13 +139,14 @@ func proposedValues(r *approval.Request) (values []*cofferv1.ApprovalValue) {
 }
 
 // ApprovalOf converts an approval request to a message, with its state at now.
-func ApprovalOf(now time.Time, r *approval.Request) *cofferv1.Approval {
+func ApprovalOf(now time.Time, r *approval.Request, subject store.Subject) *cofferv1.Approval {
 	c := &r.Command
 	m := &cofferv1.Approval{
 		ApprovalId: r.ID, Version: r.Version, State: ApprovalStates.To(r.Status(now)), Operation: approvalOperations.To(c.Op),
 		OrderId: c.Key.Order, BenefitKey: c.Key.Benefit, Attempt: c.Attempt, Budget: r.Budget.String(), Id: c.ID, AmountMinor: r.Amount, TotalMinor: r.Total, Currency: r.Currency,
 		Policy: ApprovalPolicyMessage(r.Policy), Proposers: r.Proposers, People: uint32(r.Needs()), Approvers: r.Approvers(), ExpireTime: Timestamp(r.Expires),
 	}
+	m.Offer, m.NewOffer = offersOf(r, subject)
 	if c.Op == ledger.OpCreate {
 		m.Budget = c.Budget.String()
 	}

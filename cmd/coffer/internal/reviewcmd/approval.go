@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -12,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // Approval is the command "coffer approval".
@@ -59,9 +61,13 @@ func (a *approvalList) Run(c *cli.Context) error {
 // describeApproval returns a short description of the operation that awaits approval.
 func describeApproval(r *cofferv1.Approval) string {
 	op := strings.ToLower(strings.ReplaceAll(terminal.Enum(r.GetOperation(), "APPROVAL_OPERATION_"), "_", " "))
+	code, isAboutCode := convert.CodeOfApproval(r)
+
 	switch {
 	case r.GetPolicy() != nil:
 		return "change the approval policy"
+	case isAboutCode:
+		return "update code " + code
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT, r.GetOrderId() == "":
 		return op + " " + cmp.Or(r.GetBudget(), r.GetId())
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_REFUND:
@@ -111,6 +117,9 @@ func (a *approvalGet) Run(c *cli.Context) error {
 	return showApproval(c, r, r)
 }
 
+// shownElsewhere lists the values of a request that its amount or its offer says already.
+var shownElsewhere = []string{"amount_minor", "currency", "discount", "discount.automatic"}
+
 // showApproval prints a request, its history and, if it is still pending, the command that approves it.
 func showApproval(c *cli.Context, resp proto.Message, r *cofferv1.Approval) error {
 	return c.Show(resp, func() {
@@ -127,9 +136,15 @@ func showApproval(c *cli.Context, resp proto.Message, r *cofferv1.Approval) erro
 		}
 		row("budget", r.GetBudget())
 		row("id", r.GetId())
+		row("offer now", r.GetOffer())
+		row("requested offer", r.GetNewOffer())
 		for _, v := range r.GetValues() {
-			if v.GetField() != "amount_minor" && v.GetField() != "currency" {
-				row(terminal.Field(v.GetField(), v.GetValue(), r.GetCurrency()))
+			switch field := v.GetField(); {
+			case slices.Contains(shownElsewhere, field):
+			case field == "payload":
+				row(field, cmp.Or(v.GetValue(), "none"))
+			default:
+				row(terminal.Field(field, v.GetValue(), r.GetCurrency()))
 			}
 		}
 		if p := r.GetPolicy(); p != nil && len(p.GetRules()) == 0 {
