@@ -72,6 +72,9 @@ func (c *Codes) Check(ctx context.Context, api API, budget string, now time.Time
 	return nil
 }
 
+// Existing returns the shared code if Check has found that the campaign has it already, and otherwise nil.
+func (c *Codes) Existing() *cofferv1.Coupon { return c.own }
+
 // Create creates codes that have passed Check. The single-use codes are generated in the background, as the given batch.
 func (c *Codes) Create(ctx context.Context, api API, budget, batch string) (err error) {
 	if c.Shared != "" {

@@ -15,6 +15,14 @@ import (
 // TotalSuffix is appended to a campaign's ID to name the limit of its uses.
 const TotalSuffix = "-total"
 
+// UseLimits returns the two limits with which a launch caps a campaign's uses, in all and for each customer.
+func UseLimits(id string, total, perCustomer int64) [2]*cofferv1.Limit {
+	return [...]*cofferv1.Limit{
+		{Limit: id + TotalSuffix, Max: new(total)},
+		{Limit: id + "-per-customer", Max: new(perCustomer), By: []string{ledger.CustomerAttribute}},
+	}
+}
+
 // API has the calls that a launch makes.
 type API interface {
 	GetBudget(context.Context, *cofferv1.GetBudgetRequest) (*cofferv1.GetBudgetResponse, error)
@@ -49,11 +57,7 @@ type Launch struct {
 
 // LimitUses caps the campaign's uses, unless a number is 0. Unlike a code's terms, a limit counts all codes together.
 func (l *Launch) LimitUses(total, perCustomer int64) {
-	id := l.Budget.GetBudget()
-	for _, limit := range []*cofferv1.Limit{
-		{Limit: id + TotalSuffix, Max: new(total)},
-		{Limit: id + "-per-customer", Max: new(perCustomer), By: []string{ledger.CustomerAttribute}},
-	} {
+	for _, limit := range UseLimits(l.Budget.GetBudget(), total, perCustomer) {
 		if limit.GetMax() > 0 {
 			l.Limits = append(l.Limits, limit)
 			l.Budget.Limits = append(l.Budget.Limits, limit.GetLimit())
@@ -96,7 +100,7 @@ func (l *Launch) Check(ctx context.Context, api API, now time.Time) error {
 }
 
 func (l *Launch) checkFunds(ctx context.Context, api API, existing *cofferv1.Budget) error {
-	res, err := api.Preview(ctx, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Fund{Fund: l.funding()}})
+	res, err := api.Preview(ctx, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Fund{Fund: l.Funding()}})
 	if err != nil {
 		return ignoreNotFound(err)
 	}
@@ -148,11 +152,11 @@ func (l *Launch) Run(ctx context.Context, api API) (*cofferv1.FundBudgetResponse
 	if err := codes.Create(ctx, api, l.Budget.GetBudget(), l.Budget.GetBudget()+"-launch"); err != nil {
 		return nil, err
 	}
-	return api.FundBudget(ctx, l.funding())
+	return api.FundBudget(ctx, l.Funding())
 }
 
-// funding has the campaign's ID in its key, because all budgets of a tenant share one set of keys.
-func (l *Launch) funding() *cofferv1.FundBudgetRequest {
+// Funding returns the request for the funds. It has the campaign's ID in its key, because all budgets of a tenant share one set of keys.
+func (l *Launch) Funding() *cofferv1.FundBudgetRequest {
 	id := l.Budget.GetBudget()
 	return &cofferv1.FundBudgetRequest{Budget: id, Currency: l.Budget.GetCurrency(), AmountMinor: l.Funds, IdempotencyKey: "launch of " + id}
 }

@@ -24,6 +24,8 @@ type Budget struct {
 	Unfreeze budgetUnfreeze `cmd:"" help:"Allow new reservations again."`
 	Close    budgetClose    `cmd:"" help:"Reject new reservations permanently."`
 	Update   budgetUpdate   `cmd:"" help:"Change a campaign's discount, policy, name, schedule or alerts."`
+	Export   budgetExport   `cmd:"" help:"Write campaigns as a YAML file."`
+	Apply    budgetApply    `cmd:"" help:"Create or update the campaigns of a YAML file."`
 	History  budgetHistory  `cmd:"" help:"Show a campaign's configuration changes."`
 	Reshard  budgetReshard  `cmd:"" help:"Change a campaign's number of buckets while it is in use."`
 	Buckets  budgetBuckets  `cmd:"" help:"Show the balance and load of each bucket."`
@@ -69,7 +71,8 @@ Examples:
   coffer campaign create AUTUMN --currency BRL --late-commit case`
 }
 
-func (b *budgetCreate) Run(c *cli.Context) error {
+// request returns the request for the campaign itself, without what a launch adds.
+func (b *budgetCreate) request() (*cofferv1.CreateBudgetRequest, error) {
 	p := &cofferv1.BudgetPolicy{
 		LateCommit:    cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(b.LateCommit)]),
 		Exhaustion:    cofferv1.Exhaustion(cofferv1.Exhaustion_value["EXHAUSTION_"+cli.EnumName(b.Exhaustion)]),
@@ -82,7 +85,7 @@ func (b *budgetCreate) Run(c *cli.Context) error {
 	if b.OverAmount != "" {
 		v, err := terminal.ParseMajor("--over-amount", b.OverAmount, b.Currency)
 		if err != nil {
-			return cli.Usage(err)
+			return nil, cli.Usage(err)
 		}
 		over.AmountMinor = v
 	}
@@ -98,7 +101,13 @@ func (b *budgetCreate) Run(c *cli.Context) error {
 	req := &cofferv1.CreateBudgetRequest{Budget: b.Budget, Currency: b.Currency, Buckets: b.Buckets, Policy: p, Limits: b.Limit, DisplayName: b.Name, StartTime: cli.OptionalTime(b.Starts), EndTime: cli.OptionalTime(b.Ends), Alerts: b.alerts(nil)}
 
 	var err error
-	if req.Discount, err = b.discount(); err != nil {
+	req.Discount, err = b.discount()
+	return req, err
+}
+
+func (b *budgetCreate) Run(c *cli.Context) error {
+	req, err := b.request()
+	if err != nil {
 		return err
 	}
 	if b.Funds != "" {

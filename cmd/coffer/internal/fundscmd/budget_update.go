@@ -16,6 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
 // budgetSettings holds the flags for a budget's display name, schedule and alerts.
@@ -198,7 +199,7 @@ func (b *budgetUpdate) printLists(c *cli.Context, before *cofferv1.Budget, res *
 
 func discountOrNone(b *cofferv1.Budget) string {
 	if b.GetDiscount() == nil {
-		return "no discount"
+		return discount.None
 	}
 	return display.DiscountText(b)
 }
