@@ -85,7 +85,6 @@ class Crashing:
 
     def __init__(self, coffer: Client, rng: random.Random) -> None:
         self.credits = self
-        self.reservations = coffer.reservations
         self._credits, self._rng = coffer.credits, rng
 
     def __getattr__(self, name: str) -> Callable[..., Any]:

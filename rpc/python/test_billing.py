@@ -11,7 +11,7 @@ import random
 import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Any, Callable
 from unittest import mock
 
@@ -169,6 +169,8 @@ class Purchases(BillingCase):
             Payment("pay-1", "acme", "100", 2000, "USD", True)  # type: ignore[arg-type]
         with self.assertRaisesRegex(ValueError, "refund is None"):
             Reversal("r-1", 2000, None)  # type: ignore[arg-type]
+        with self.assertRaisesRegex(ValueError, "start_time is .* with a time zone"):
+            Payment("pay-1", "acme", 100, 2000, "USD", True, start_time=datetime(2026, 1, 1))
 
     def test_top_ups_wait_for_the_lowest_alert(self) -> None:
         self.coffer.credits.update_wallet(wallet=self.wallet, more_alerts={"below_minor": [80, 20]}, idempotency_key=new_key())

@@ -12,7 +12,7 @@ from typing import Any
 from unittest import mock
 
 from billing_fakes import Crash
-from coffer import RENEWAL_GRACE, AsyncBilling, AsyncClient, Billing, Client, Payment
+from coffer import RENEWAL_GRACE, AsyncBilling, AsyncClient, Billing, Client, CofferError, Payment, Reversal
 from test_asyncio import needs_aiohttp
 from test_billing import MONTH, SERVER, BillingCase, new_key
 
@@ -135,19 +135,19 @@ class Renewals(SubscriptionCase):
             self.provider.change(invoice, carry_up_to=500)
 
         self.billing.sync(third)
-        self.assertEqual(self.balance(), 510)
+        self.assertEqual(self.balance(), 10)
+        self.assertEqual(self.deliver(), 510)
         self.assert_webhooks_change_nothing()
 
-    def test_a_renewal_takes_two_requests_and_a_reversal_one_more(self) -> None:
-        invoice = self.invoice(1000)
-        for _ in range(5):
-            self.deliver()
-            invoice = self.invoice(1000, invoice)
+    def test_a_renewal_with_a_reversal_takes_one_request_to_each_side(self) -> None:
+        invoice = self.invoice(1000, self.invoice(1000))
         self.provider.refund(invoice, 1000)
 
         with mock.patch.object(self.coffer._transport, "unary", wraps=self.coffer._transport.unary) as unary:
-            self.billing.sync(invoice)
-        self.assertEqual([call.args[0].split("/")[1] for call in unary.call_args_list], ["Preview", "Grant", "VoidGrant"])
+            with mock.patch.object(self.provider, "payment", wraps=self.provider.payment) as fetch:
+                self.billing.sync(invoice)
+        self.assertEqual([call.args[0].split("/")[1] for call in unary.call_args_list], ["SyncPayment"])
+        self.assertEqual((fetch.call_count, self.balance()), (1, 500))
 
     def test_a_renewal_of_too_many_payments_is_granted(self) -> None:
         self.invoice(1000, *(self.invoice(10) for _ in range(17)))
@@ -157,8 +157,8 @@ class Renewals(SubscriptionCase):
     def test_payments_that_replace_each_other_are_reported(self) -> None:
         first = self.invoice(1000)
         self.provider.change(first, replaces=[self.invoice(1000, first)])
-        with self.assertRaisesRegex(ValueError, "replaces itself"):
-            self.billing.sync(first)
+        with self.assertRaisesRegex(CofferError, "replaces itself"):
+            self.deliver()
 
     @needs_aiohttp
     def test_concurrent_webhooks_under_asyncio(self) -> None:
@@ -255,10 +255,10 @@ class Refunds(SubscriptionCase):
         self.assert_balance_is_bought(0)
 
     def test_held_credits_do_not_return_after_a_refund(self) -> None:
-        void = self.coffer.credits.void_grant
+        sync = self.coffer.credits.sync_payment
 
-        def void_and_die(**fields: Any) -> None:
-            void(**fields)
+        def sync_and_die(**fields: Any) -> None:
+            sync(**fields)
             raise Crash
 
         for crashes in False, True:
@@ -269,7 +269,7 @@ class Refunds(SubscriptionCase):
 
                 self.provider.refund(month, 2000)
                 if crashes:
-                    with mock.patch.object(self.coffer.credits, "void_grant", void_and_die), self.assertRaises(Crash):
+                    with mock.patch.object(self.coffer.credits, "sync_payment", sync_and_die), self.assertRaises(Crash):
                         self.billing.sync(month)
                 self.billing.sync(month)
                 self.assertEqual(self.coffer.credits.get_wallet(wallet=self.wallet)["wallet"]["expiring_total_minor"], 0)
@@ -313,11 +313,28 @@ class Refunds(SubscriptionCase):
         pack = self.buy(1000)
         self.spend(600)
         self.provider.reverse(pack, 1200)
+        self.assertEqual(self.deliver(), -200)
+
         self.provider.refund(pack, 600)
         self.assertEqual(self.deliver(), -200)
 
         self.provider.refund(pack, -600)
         self.assertEqual(self.deliver(), -200)
+
+    def test_a_refund_and_a_dispute_of_one_webhook_count_in_either_order(self) -> None:
+        for order in 1, -1:
+            with self.subTest(order=order):
+                self.open_wallet()
+                pack = self.buy(1000)
+                self.spend(600)
+                both = [Reversal("refund", 1000, refund=True), Reversal("dispute", 600, refund=False)][::order]
+                self.provider.change(pack, reversals=both)
+                self.assertEqual(self.deliver(), -300)
+
+                self.provider.reverse(pack, -600, "dispute")
+                self.assertEqual(self.deliver(), 0)
+                self.provider.change(pack, reversals=[Reversal("dispute", 600, refund=False)])  # a stale read
+                self.assertEqual(self.deliver(), 0)
 
     def test_credits_that_were_voided_by_hand_are_taken_once(self) -> None:
         for used, by_hand, balance in (800, 200, 0), (100, 200, 700), (100, 150, 700), (100, 300, 600):
@@ -356,7 +373,9 @@ class Refunds(SubscriptionCase):
     def test_exports_show_the_ids_of_reversals(self) -> None:
         pack = self.buy(1000)
         self.provider.reverse(pack, 2000, "dispute-1")
+        self.deliver()
         self.provider.reverse(pack, -2000, "won-1")
+        self.deliver()
         self.provider.refund(pack, 500)
         self.deliver()
 

@@ -78,6 +78,7 @@ class Stories(MeterCase):
         await self.begin("approval")
         await self.require_approval_of("FUND", above=1000)
         await self.step_renew()
+        await self.step_webhook(0)
         await self.step_renew(300)
 
         with self.assertRaisesRegex(CofferError, "APPROVAL_REQUIRED"):

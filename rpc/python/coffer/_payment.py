@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Protocol, Sequence
 
 #: A renewal is paid some time after its period has begun. The credits of the last period must bridge that time, or their
-#: expiry would refuse work, and nothing would be left to carry over.
-RENEWAL_GRACE: timedelta = timedelta(days=4)
+#: expiry would refuse work, and nothing would be left to carry over. Stripe retries a card for two weeks.
+RENEWAL_GRACE: timedelta = timedelta(days=15)
 
 
 @dataclass(frozen=True)
@@ -39,9 +39,9 @@ class Payment:
     currency: str
     #: Whether the money has arrived. It stays true after a reversal.
     paid: bool
-    #: The period of a subscription's invoice, plus RENEWAL_GRACE.
+    #: The period of a subscription's invoice, plus RENEWAL_GRACE. It counts from start_time.
     valid_for: timedelta | None = None
-    #: Oldest first. Only ever append to them.
+    #: In any order. Never change the amount of one.
     reversals: Sequence[Reversal] = ()
     #: The part of the price that is no revenue.
     tax: int = 0
@@ -49,12 +49,23 @@ class Payment:
     replaces: Sequence[str] = ()
     #: The most unspent credits of those payments that carry over.
     carry_up_to: int = 0
+    #: Grants the credits before the money arrives, as for a contract. If you give the invoice up, add a dispute.
+    invoiced: bool = False
+    #: The start of the period that is paid for, with a time zone. Defaults to the time of the grant.
+    start_time: datetime | None = None
+    #: Divides the credits into this many monthly grants. It requires start_time and valid_for.
+    months: int = 0
 
     def __post_init__(self) -> None:
         _check(isinstance(self.id, str) and self.id != "", "id", self.id, "the provider's ID")
         _check(isinstance(self.currency, str) and self.currency != "", "currency", self.currency, 'a code such as "USD"')
         _check(isinstance(self.paid, bool), "paid", self.paid, "True or False")
+        _check(isinstance(self.invoiced, bool), "invoiced", self.invoiced, "True or False")
+        _check(type(self.months) is int and self.months >= 0, "months", self.months, "an int from 0")
         _check(not isinstance(self.replaces, str), "replaces", self.replaces, "a list of IDs")
+
+        has_zone = isinstance(self.start_time, datetime) and self.start_time.utcoffset() is not None
+        _check(self.start_time is None or has_zone, "start_time", self.start_time, "a datetime with a time zone")
 
         for name in "credits", "price", "tax", "carry_up_to":
             amount = getattr(self, name)

@@ -136,7 +136,7 @@ func TestPythonBilling(t *testing.T) {
 	python := pythonWithAiohttp(t)
 	s := dev(t, io.Discard, "--temp")
 
-	for _, module := range []string{"test_billing", "test_billing_refunds", "test_billing_upgrade"} {
+	for _, module := range []string{"test_billing", "test_billing_periods", "test_billing_refunds", "test_billing_upgrade"} {
 		out := foreign(t, "Python", "env", "PYTHONPATH=python", "COFFER_TEST_SERVER="+s.url, python, "-m", "unittest", module)
 		contains(t, out, "\nOK\n") // and so nothing was skipped
 	}

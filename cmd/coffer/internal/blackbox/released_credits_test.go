@@ -59,8 +59,8 @@ var meteredHistories = []creditHistory{
 	{"unheld", 1000, 970},      // the call has run in an outage, and the journal has its count of 30
 }
 
-// Each client continues the payments of both, and its own journal. The totals that need the newest format stay in that
-// journal until the raise. A further process with the first journal changes nothing.
+// Each client continues the payments of both, and its own journal. Until the raise, the payments are refused, and the totals
+// that need the newest format stay in that journal. A further process with the first journal changes nothing.
 func TestReleasedCreditsContinue(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -91,13 +91,18 @@ func TestReleasedCreditsContinue(t *testing.T) {
 			}
 
 			first := newProgram()
-			if out := c.run(t, first); strings.Contains(out, "unsettled: 0\n") {
+			out := c.run(t, first)
+			if strings.Contains(out, "unsettled: 0\n") {
 				t.Errorf("no total has waited for the raise:\n%s", out)
 			}
+			contains(t, out, "synced: 0\n")
+			wantCredits(t, url, billedHistories, saved, "python", "typescript")
 			st.RaiseFormat()
 
 			for _, program := range []string{first, newProgram()} {
-				contains(t, c.run(t, program), "unsettled: 0\n")
+				out := c.run(t, program)
+				contains(t, out, "refused: 0\n")
+				contains(t, out, "unsettled: 0\n")
 
 				final := func(h creditHistory) int64 { return h.final }
 				wantCredits(t, url, billedHistories, final, "python", "typescript")

@@ -71,8 +71,8 @@ for (const crashes of [false, true]) {
 
     reverse(period, 2400, true);
     if (crashes) {
-      const voidAndDie: typeof operator.wallets.voidGrant = (request) => operator.wallets.voidGrant(request).then(() => assert.fail("crash"));
-      t.mock.method(team.coffer.wallets, "voidGrant", voidAndDie, { times: 1 });
+      const syncAndDie: typeof operator.wallets.syncPayment = (request) => operator.wallets.syncPayment(request).then(() => assert.fail("crash"));
+      t.mock.method(team.coffer.wallets, "syncPayment", syncAndDie, { times: 1 });
       await assert.rejects(team.billing.sync(period.id), /crash/);
     }
     await team.billing.sync(period.id);
@@ -119,6 +119,7 @@ test("a payment with a mistake is reported", async () => {
   await assert.rejects(team.buy({ credits: "1000" as never }), /credits of payment .* is "1000"/);
   await assert.rejects(team.buy({ reversals: [{ id: "r-1", amount: 5 } as never] }), /refund of payment .* is undefined/);
   await assert.rejects(team.buy({ id: "loop", replaces: ["loop"] }), /replaces itself/);
+  await assert.rejects(team.buy({ startTime: 1_800_000_000 as never }), /startTime of payment .* is 1800000000/);
   assert.equal(await team.balance(), 0);
 });
 
@@ -211,13 +212,41 @@ test("top-ups wait for the lowest alert", async () => {
   }
 });
 
-test("a reversal has the key that the Python client gives it", async () => {
+test("a void under the key that release 0.10.0 gave a reversal is not repeated", async () => {
   const team = await Team.create(dev);
-  const pack = await team.buy({ id: "paiement-é" });
-  reverse(pack, 480);
-  await team.billing.sync(pack.id);
+  const { wallet, operator } = team;
+  const pack = team.pay({ id: "paiement-é" });
+  const grant = `payment/${pack.id}`;
+  await operator.wallets.grant({ wallet, amountMinor: 1000, currency: "CREDIT", priceMinor: 2000, priceCurrency: "USD", idempotencyKey: grant });
+  await operator.wallets.voidGrant({ wallet, grant, totalMinor: 200, idempotencyKey: "reversal/a0a54f11-9247-5210-8649-2638cbf46cdf" });
 
-  const idempotencyKey = "reversal/a0a54f11-9247-5210-8649-2638cbf46cdf";
-  const request = { wallet: team.wallet, grant: "payment/paiement-é", totalMinor: 200, idempotencyKey };
-  assert.equal((await team.operator.wallets.voidGrant(request)).replayed, true);
+  // A void by hand would stay after the win.
+  for (const [amount, balance] of [[480, 800], [-480, 1000]] as const) {
+    reverse(pack, amount);
+    await team.billing.sync(pack.id);
+    assert.equal(await team.balance(), balance);
+  }
+});
+
+test("a top-up has the key that the Python client gives it", async () => {
+  const team = await Team.create(dev);
+  await team.operator.wallets.createWallet({ wallet: "acme", currency: "CREDIT", policy: { alertBelowMinor: 100 } });
+  Object.assign(team, { wallet: "acme" });
+  team.topUps.set("last", await team.buy({ id: "top-up-é" }));
+  await team.spend(1000);
+
+  await team.billing.topUp("acme");
+  assert.deepEqual([...team.topUps.keys()], ["last", "aec1f0e2-a05d-5abb-8c30-879aee9db78d"]);
+});
+
+test("other terms are logged, and change nothing", async (t) => {
+  const warn = t.mock.method(console, "warn", () => {});
+  const team = await Team.create(dev);
+  const pack = await team.buy();
+  assert.equal(warn.mock.callCount(), 0);
+
+  pack.credits = 2000;
+  await team.billing.sync(pack.id);
+  assert.match(warn.mock.calls[0]!.arguments[0], new RegExp(`^payment ${pack.id}: `));
+  assert.equal(await team.balance(), 1000);
 });

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { Billing, Coffer, Meter, type ProviderPayment } from "@coffer-ledger/client";
+import { Billing, Coffer, CofferError, Meter, type ProviderPayment } from "@coffer-ledger/client";
 
 const folder = "RELEASE";
 const coffer = new Coffer({ baseUrl: "http://127.0.0.1:7420", deadlineMs: 60_000 });
@@ -11,9 +11,20 @@ const payments: ProviderPayment[] = JSON.parse(readFileSync(join(folder, "paymen
 const provider = { payment: async (id: string): Promise<ProviderPayment> => payments.find((payment) => payment.id === id)! };
 
 const billing = new Billing(coffer, provider, { unit: "CREDIT" });
+let refused = 0;
 for (const { id } of payments) {
-  await billing.sync(id);
+  try {
+    await billing.sync(id);
+  } catch (error) {
+    if (!(error instanceof CofferError && error.reason === "UPGRADE_REQUIRED")) {
+      throw error;
+    }
+    refused++;
+  }
 }
+
+console.log("synced:", payments.length - refused);
+console.log("refused:", refused);
 
 const charges: Record<string, string> = JSON.parse(readFileSync(join(folder, "charges.json"), "utf8"));
 const meter = new Meter(coffer, { unit: "CREDIT", journal: join(folder, "typescript.jsonl") });

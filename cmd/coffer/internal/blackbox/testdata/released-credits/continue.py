@@ -5,7 +5,7 @@ from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
-from coffer import Billing, Client, Meter, Payment, Reversal
+from coffer import Billing, Client, CofferError, Meter, Payment, Reversal
 
 folder = Path("RELEASE")
 coffer = Client("http://127.0.0.1:7420", deadline=60)
@@ -27,8 +27,17 @@ class Provider:
 
 
 billing = Billing(coffer, Provider(), unit="CREDIT")
+refused = 0
 for payment_id in Provider.payments:
-    billing.sync(payment_id)
+    try:
+        billing.sync(payment_id)
+    except CofferError as error:
+        if error.reason != "UPGRADE_REQUIRED":
+            raise
+        refused += 1
+
+print("synced:", len(Provider.payments) - refused)
+print("refused:", refused)
 
 charges = json.loads((folder / "charges.json").read_bytes())
 with Meter(coffer, unit="CREDIT", journal=folder / "python.db") as meter:
