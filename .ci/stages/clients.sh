@@ -35,7 +35,7 @@ site() {
 }
 
 step "the TypeScript client" typescript_script test
-step "the Stripe handler, against coffer dev --faults" typescript_script test:stripe
+step "the Stripe samples, against coffer dev" typescript_script test:stripe
 step "the TypeScript meter and billing, against coffer dev" typescript_script test:credits
 step "the Vendure plugin" vendure
 step "careless shoppers use the README's program and the Stripe handler" careless_shoppers

@@ -1,6 +1,8 @@
 /** Turns a cart into a price or an offer for the shopper, with or without Coffer. */
 import type { CartLineInput, Coffer, HeldCart, HoldCartInput } from "@coffer-ledger/client";
 
+import { checkCurrency } from "./money.js";
+
 export interface Cart extends Omit<HoldCartInput, "minimumChargeMinor"> {
   /** The customer who has logged in, or "" for a guest. */
   customer: string;
@@ -101,19 +103,6 @@ function nextStep(due: number, minimum: number): Offer["next"] {
     return "place-without-payment";
   }
   return due < minimum ? "below-minimum" : "pay";
-}
-
-/**
- * Stripe counts ISK and UGX in hundredths, and MGA in whole units, unlike Coffer: 5,000 ISK would be charged as 50. In a
- * currency with three decimals, it takes only multiples of 10, which a discount of 10 % on 1.250 KWD does not leave.
- */
-const unsupportedCurrencies = ["ISK", "UGX", "MGA", "BHD", "IQD", "JOD", "KWD", "LYD", "OMR", "TND"];
-
-/** Throws unless Stripe can charge each of Coffer's amounts in a currency as it is. */
-export function checkCurrency(currency: string): void {
-  if (unsupportedCurrencies.includes(currency.toUpperCase())) {
-    throw new RangeError(`this checkout cannot charge ${currency}, because Stripe's amounts in it are not Coffer's minor units`);
-  }
 }
 
 function minimumOf({ minimumMinor }: Carts, { currency }: View): number {

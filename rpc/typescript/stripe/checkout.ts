@@ -1,5 +1,5 @@
 /**
- * A checkout with Stripe's PaymentIntents or Checkout Sessions. Copy it together with cart.ts and intent.ts.
+ * A checkout with Stripe's PaymentIntents or Checkout Sessions. Copy it together with cart.ts, intent.ts and money.ts.
  *
  * It keeps no state: the intent's metadata says what it buys, and Stripe repeats a webhook that fails. Webhooks may
  * repeat, overlap and come in any order. It requires Stripe's API version 2025-03-31 or later, because earlier ones
@@ -38,10 +38,11 @@ import { type BenefitState, type Coffer, CofferError, type OrderDetails, type Pl
 import type Stripe from "stripe";
 
 import {
-  atFullPrice, type Bill, type Cart, type Carts, checkCurrency, comparedWith, fullPrice, holdCart, type Offer, type Price, priceCart, type Purchase,
+  atFullPrice, type Bill, type Cart, type Carts, comparedWith, fullPrice, holdCart, type Offer, type Price, priceCart, type Purchase,
   type Shown, type View,
 } from "./cart.js";
 import { metadataOf, type Payment, purchaseOf, readPayment, type Repayment, unpaid, type Wait, waitOf } from "./intent.js";
+import { checkCurrency } from "./money.js";
 
 /** What to do about an order. */
 export interface Decision {

@@ -2,6 +2,7 @@
 import type Stripe from "stripe";
 
 import type { Purchase } from "./cart.js";
+import { claimsMoney } from "./money.js";
 
 export type Payment = { intent: Stripe.PaymentIntent; repayments: Repayment[] };
 
@@ -120,16 +121,6 @@ export async function readPayment(stripe: Stripe, id: string): Promise<Payment> 
     repayments.push({ id, state: outcomes[status] ?? "open", amountMinor, kind: "dispute" });
   }
   return { intent, repayments };
-}
-
-/** A dispute is prevented either by blocking it, which leaves you the money, or by paying the shopper back. */
-function claimsMoney({ status, payment_method_details, balance_transactions }: Stripe.Dispute): boolean {
-  if (status !== "prevented") {
-    return status !== "warning_closed";
-  }
-
-  const withdrawn = balance_transactions.reduce((sum, { amount }) => sum - amount, 0);
-  return withdrawn > 0 || payment_method_details?.card?.case_type === "resolution";
 }
 
 /** Returns the charge of a confirmed intent that readPayment has read. */
