@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -13,24 +14,30 @@ import (
 
 // AutomaticCampaigns returns a tenant's automatic campaigns that are not closed and have not ended. It takes one read if
 // there is none.
-func (s *Store) AutomaticCampaigns(ctx context.Context, tenant string) (campaigns []*ledger.Budget, err error) {
+func (s *Store) AutomaticCampaigns(ctx context.Context, tenant string) ([]*ledger.Budget, error) {
+	return s.AutomaticCampaignsSince(ctx, tenant, s.db.Now())
+}
+
+// maxRecentAutomatic has room for all automatic campaigns that have not ended, and for as many that have.
+const maxRecentAutomatic = 2 * ledger.MaxAutomatic
+
+// AutomaticCampaignsSince is like AutomaticCampaigns, and also returns the latest of those that have ended since a time.
+func (s *Store) AutomaticCampaignsSince(ctx context.Context, tenant string, since time.Time) (campaigns []*ledger.Budget, err error) {
 	defer rejectPanic(&err)
 
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		entries, err := s.automaticEntries(r, tenant, s.db.Now())
+		latestFirst := kv.RangeOptions{Limit: maxRecentAutomatic, Reverse: true}
+		entries, _, err := r.Range(s.keys.AutomaticCampaigns(tenant, since), latestFirst).Wait()
 		if err != nil {
 			return err
 		}
 
+		entries = slices.Clone(entries)
+		slices.Reverse(entries)
 		campaigns, err = db.Gather(r, entries, s.readAutomatic)
 		return err
 	})
 	return campaigns, err
-}
-
-func (s *Store) automaticEntries(r kv.Reader, tenant string, now time.Time) ([]kv.KeyValue, error) {
-	entries, _, err := r.Range(s.keys.AutomaticCampaigns(tenant, now), kv.RangeOptions{}).Wait()
-	return entries, err
 }
 
 func (s *Store) readAutomatic(r kv.Reader, entry kv.KeyValue) (*ledger.Budget, error) {
@@ -55,7 +62,7 @@ func (b *batch) checkAutomaticRoom(before, after *ledger.Budget) error {
 		return nil
 	}
 
-	others, err := b.s.automaticEntries(b.tx, after.ID.Tenant, b.now)
+	others, _, err := b.tx.Range(b.s.keys.AutomaticCampaigns(after.ID.Tenant, b.now), kv.RangeOptions{}).Wait()
 	if err != nil || len(others) < ledger.MaxAutomatic {
 		return err
 	}

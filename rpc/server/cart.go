@@ -54,8 +54,8 @@ type cartHolder interface {
 	noteSoldOut(ctx context.Context, campaign string, shortage pricing.Shortage)
 	// recordRefusal tells support of a benefit that the cart has left out, given as a reserve.
 	recordRefusal(reserve *ledger.Command, r *ledger.Rejection)
-	// recordUnmet tells support which automatic campaigns an accepted cart has missed by their terms.
-	recordUnmet(order ledger.OrderKey, priced *pricing.Priced)
+	// recordMissed tells support which automatic campaigns an accepted cart has missed. After it, the call may only read the cart.
+	recordMissed(order ledger.OrderKey, priced *pricing.Priced, calendar pricing.Calendar)
 	// nearMisses lists what an accepted cart would get with a little more.
 	nearMisses(ctx context.Context, priced *pricing.Priced) ([]*cofferv1.NearMiss, error)
 }
@@ -76,9 +76,12 @@ func (s *cartService) admitCart(
 	// The cart enters the gate once, for all of its reads and holds. So the gate never refuses it half way, although
 	// the limits of package shard still can.
 	serve := func() {
-		if m.GetEachLine() {
+		switch {
+		case m.GetWhatIf() != nil:
+			res, err = s.serveWhatIf(ctx, m, cart)
+		case m.GetEachLine():
 			res, err = s.serveListing(ctx, m, cart, holder)
-		} else {
+		default:
 			res, err = s.serveCart(ctx, m, cart, holder)
 		}
 	}
@@ -104,7 +107,7 @@ func (s *cartService) serveCart(
 	if terms, remembered := s.memory.Terms(tenantOf(ctx), cart); remembered {
 		addOffers(cart, offers)
 		if applies := cart.Assume(terms); applies {
-			res, err := s.holdWhatFits(ctx, m, cart, holder, wallet)
+			res, err := s.holdWhatFits(ctx, m, cart, offers.Calendar, holder, wallet)
 			if !ledger.IsUnconfirmed(err) {
 				return res, err
 			}
@@ -126,7 +129,7 @@ func (s *cartService) serveCart(
 	}
 
 	addOffers(cart, offers)
-	res, err := s.holdWhatFits(ctx, m, cart, holder, wallet)
+	res, err := s.holdWhatFits(ctx, m, cart, offers.Calendar, holder, wallet)
 	if err == nil && len(checks) > 0 {
 		s.memory.RememberTerms(tenantOf(ctx), cart, checkedOf(&checks[0]))
 	}
@@ -136,7 +139,8 @@ func (s *cartService) serveCart(
 // holdWhatFits prices the cart and sends its HoldOrder, until the order accepts one. Each round uses up a benefit, one of
 // its keys, or one of the amounts that it can have.
 func (s *cartService) holdWhatFits(
-	ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart, holder cartHolder, findWallet func() (*views.Budget, error),
+	ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart, calendar pricing.Calendar, holder cartHolder,
+	findWallet func() (*views.Budget, error),
 ) (*cofferv1.HoldCartResponse, error) {
 	if err := holder.expect(ctx, cart); err != nil {
 		return nil, err
@@ -163,7 +167,6 @@ func (s *cartService) holdWhatFits(
 		result, err := holder.hold(ctx, hold)
 		if err == nil {
 			refusals.recordLeftOut(&hold, priced)
-			holder.recordUnmet(hold.Key, priced)
 
 			if err := s.concealUnannounced(ctx, priced); err != nil {
 				return nil, err
@@ -173,6 +176,7 @@ func (s *cartService) holdWhatFits(
 				return nil, err
 			}
 			res.NearMisses, err = holder.nearMisses(ctx, priced)
+			holder.recordMissed(hold.Key, priced, calendar)
 			return res, err
 		}
 

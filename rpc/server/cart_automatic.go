@@ -12,20 +12,20 @@ import (
 )
 
 // findOffers returns the automatic campaigns that a cart may get.
-func (s *cartService) findOffers(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart) ([]memory.Offer, error) {
+func (s *cartService) findOffers(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart) (memory.Offers, error) {
 	if convert.IsFalse(m.Automatic) {
-		return nil, nil
+		return memory.Offers{}, nil
 	}
 
-	offers, err := s.memory.Offers(ctx, tenantOf(ctx), m.GetCurrency())
+	offers, err := s.memory.OffersAt(ctx, tenantOf(ctx), m.GetCurrency(), s.store.Now())
 	if err != nil {
-		return nil, err
+		return offers, err
 	}
 
-	if !slices.ContainsFunc(offers, func(o memory.Offer) bool { return o.IsShort() && cart.Admits(o.Terms) }) {
+	if !slices.ContainsFunc(offers.Running, func(o memory.Offer) bool { return o.IsShort() && cart.Admits(o.Terms) }) {
 		return offers, nil
 	}
-	return offers, s.exemptHolder(ctx, m.GetOrderId(), offers)
+	return offers, s.exemptHolder(ctx, m.GetOrderId(), offers.Running)
 }
 
 // exemptHolder removes the shortage of each campaign that the order holds. A campaign of 20.74 looks sold out because this
@@ -57,8 +57,8 @@ func (s *cartService) concealUnannounced(ctx context.Context, priced *pricing.Pr
 	return err
 }
 
-func addOffers(cart *pricing.Cart, offers []memory.Offer) {
-	for _, o := range offers {
+func addOffers(cart *pricing.Cart, offers memory.Offers) {
+	for _, o := range offers.Running {
 		cart.AddAutomatic(o.Offer)
 	}
 }

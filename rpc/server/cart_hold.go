@@ -18,6 +18,9 @@ func (s *cartService) HoldCart(ctx context.Context, m *cofferv1.HoldCartRequest)
 	if m.GetEachLine() {
 		return nil, ledger.Invalid("each_line", "true", "false", "is only for PriceCart")
 	}
+	if m.GetWhatIf() != nil {
+		return nil, ledger.Invalid("what_if", "set", "none", "is only for PriceCart")
+	}
 	return s.admitCart(ctx, shedding.NewWork, m, heldCart{s})
 }
 
@@ -47,8 +50,10 @@ func (c heldCart) recordRefusal(reserve *ledger.Command, r *ledger.Rejection) {
 	c.s.callLog.RefusedInCart(reserve, r)
 }
 
-func (c heldCart) recordUnmet(order ledger.OrderKey, priced *pricing.Priced) {
-	c.s.callLog.UnmetInCart(order, priced.Unmet())
+func (c heldCart) recordMissed(order ledger.OrderKey, priced *pricing.Priced, calendar pricing.Calendar) {
+	if priced.MissesAny(calendar) {
+		c.s.callLog.MissedInCart(order, priced.Missed(calendar))
+	}
 }
 
 // checkFromCart keeps a caller from marking its own revision as that of a HoldCart, whose payment overrides late_commit.

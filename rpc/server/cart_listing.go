@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
@@ -13,12 +14,8 @@ import (
 func (s *cartService) serveListing(
 	ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart, holder cartHolder,
 ) (*cofferv1.HoldCartResponse, error) {
-	// No trial has all lines, and a listing without a sale has no trial. A wrong currency must not just give full prices.
-	undiscounted, r := convert.HoldOrderOf(tenantOf(ctx), cart.Price().Hold)
-	if r == nil {
-		r = new(undiscounted.Normalize()).Validate()
-	}
-	if r != nil {
+	// No trial has all lines, and a listing without a sale has no trial.
+	if r := checkUnheld(ctx, cart); r != nil {
 		return nil, r
 	}
 
@@ -55,4 +52,14 @@ func (s *cartService) serveListing(
 		}
 	}
 	return listing.Response(), nil
+}
+
+// checkUnheld rejects what the hold of a cart would, before the cart has any campaign. A wrong currency must not just give
+// full prices.
+func checkUnheld(ctx context.Context, cart *pricing.Cart) *ledger.Rejection {
+	undiscounted, r := convert.HoldOrderOf(tenantOf(ctx), cart.Price().Hold)
+	if r != nil {
+		return r
+	}
+	return new(undiscounted.Normalize()).Validate()
 }

@@ -15,6 +15,15 @@ import (
 
 // PriceCart does what HoldCart does, but only tries the holds.
 func (s *cartService) PriceCart(ctx context.Context, m *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
+	if r := checkPricingRole(ctx, m); r != nil {
+		return nil, r
+	}
+	if m.GetWhatIf() != nil {
+		if r := checkWhatIf(m, s.store.Now()); r != nil {
+			return nil, r
+		}
+	}
+
 	orderID := m.GetOrderId()
 	if m.GetEachLine() && orderID != "" {
 		return nil, pricing.NotInListing("order_id")
@@ -77,8 +86,8 @@ func (c triedCart) nearMisses(ctx context.Context, priced *pricing.Priced) ([]*c
 	return priced.NearMisses(funds), nil
 }
 
-// recordUnmet does nothing, because only a held cart is worth a row.
-func (triedCart) recordUnmet(ledger.OrderKey, *pricing.Priced) {}
+// recordMissed does nothing, because only a held cart is worth a row.
+func (triedCart) recordMissed(ledger.OrderKey, *pricing.Priced, pricing.Calendar) {}
 
 // recordRefusal keeps only the codes of named orders. Everyone who looks at a sale that is sold out would leave a row.
 func (c triedCart) recordRefusal(reserve *ledger.Command, r *ledger.Rejection) {

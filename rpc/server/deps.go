@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"iter"
 	"time"
 
 	"connectrpc.com/connect/v2"
@@ -42,8 +43,9 @@ type CallLog interface {
 	RefusedCheck(q store.CodeQuery, r *ledger.Rejection)
 	// RefusedInCart records a code or another benefit that a cart was refused, given as a reserve. It must not block.
 	RefusedInCart(reserve *ledger.Command, r *ledger.Rejection)
-	// UnmetInCart records the automatic campaigns whose terms a held cart has not met, with a clause for each. It must not block.
-	UnmetInCart(order ledger.OrderKey, clauses []string)
+	// MissedInCart records the automatic campaigns that a held cart has missed, each with its reason. It must not block, and
+	// so must run missed later.
+	MissedInCart(order ledger.OrderKey, missed iter.Seq2[string, string])
 	// FlushOrder writes the buffered records of an order to the store.
 	FlushOrder(ctx context.Context, tenant, order string)
 }

@@ -160,6 +160,8 @@ func (g *requestGuard) supportObjection(ctx context.Context, request any) (strin
 // narrows an export to campaigns.
 func (g *requestGuard) marketingObjection(ctx context.Context, request any, onlyRole bool) (string, error) {
 	switch m := request.(type) {
+	case *cofferv1.HoldCartRequest: // see checkPricingRole
+		return "", nil
 	case *cofferv1.ListRefusalsRequest:
 		if m.GetCustomer() != "" {
 			return "may not list a customer's refusals", nil

@@ -24,7 +24,7 @@ BudgetService ListBudgets service auditor approver proposer
 BudgetService GetBuckets auditor
 BudgetService ListBudgetChanges auditor
 BudgetService GetSpending service auditor approver proposer
-ReservationService PriceCart service
+ReservationService PriceCart service approver
 ReservationService HoldCart service
 ReservationService HoldOrder service
 ReservationService CommitOrder service
@@ -176,6 +176,7 @@ gateway ReservationService Execute
 limiter LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage UpdateLimit
 marketing BudgetService GetBudget ListBudgets GetSpending GetShares CreateBudget FundBudget
 marketing ReportService GetSales GetCodeSales
+marketing ReservationService PriceCart
 marketing BudgetService DefundBudget FreezeBudget UnfreezeBudget CloseBudget UpdateBudget ListBudgetChanges
 marketing LimitService GetLimit ListLimits GetLimitUsage CreateLimit UpdateLimit DeleteLimit
 marketing CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatches CreateCode

@@ -71,21 +71,6 @@ func (r *Record) RefusedInCart(c *ledger.Command, rej *ledger.Rejection) {
 	r.addDropped(r.carts.add(&k, &row))
 }
 
-// unmetTerms is the cause of the row that UnmetInCart writes.
-const unmetTerms ledger.CodeReason = "UNMET_TERMS"
-
-// UnmetInCart records the automatic campaigns whose terms a cart has not met. Many carts have some, so they share one row,
-// and count for neither the customer nor the campaigns. It does nothing without KeepRefusals.
-func (r *Record) UnmetInCart(order ledger.OrderKey, clauses []string) {
-	if r.carts == nil || len(clauses) == 0 {
-		return
-	}
-
-	now := r.now()
-	k := cartKey{order: order, reason: ledger.CodeRefused, cause: unmetTerms, why: ledger.Truncate(strings.Join(clauses, "; "), maxExplanation)}
-	r.addDropped(r.unmet.add(&k, &schema.Calls{Count: 1, First: now, Last: now}))
-}
-
 // add buffers refusals. It returns their number if the tenant's share of the buffer is full.
 func (b *cartBuffer) add(k *cartKey, c *schema.Calls) (dropped uint64) {
 	b.mu.Lock()
@@ -213,9 +198,6 @@ func (r *cartRow) stored(code *coupon.Code) schema.Calls {
 }
 
 func (k *cartKey) sentence(code *coupon.Code) string {
-	if k.cause == unmetTerms {
-		return "these automatic campaigns did not apply: " + k.why
-	}
 	return k.subject(code) + " was refused: " + k.why
 }
 

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 func TestSoldOutSaleCrowdsOutNothingElse(t *testing.T) {
@@ -35,5 +37,35 @@ func TestSoldOutSaleCrowdsOutNothingElse(t *testing.T) {
 	}
 	if calls := r.take(); len(calls) != 1 {
 		t.Errorf("%d other calls are buffered, want the rejected commit", len(calls))
+	}
+}
+
+// addedCalls is a Store that keeps its rows.
+type addedCalls []schema.Calls
+
+func (a *addedCalls) Add(_ context.Context, rows []schema.Calls) error {
+	*a = append(*a, rows...)
+	return nil
+}
+
+func TestOnlyTheLatestCartIsExplainedAndOnlyInAFlush(t *testing.T) {
+	var rows addedCalls
+	r := New(&rows, time.Now, zerolog.Nop())
+	r.KeepRefusals(nil)
+
+	var explained []string
+	for _, campaign := range []string{"FIRST", "SECOND"} {
+		r.MissedInCart(ledger.OrderKey{Tenant: "t", Order: "o"}, func(yield func(string, string) bool) {
+			explained = append(explained, campaign)
+			yield(campaign, "it is closed")
+		})
+	}
+	if len(explained) > 0 {
+		t.Errorf("%v are explained before the flush", explained)
+	}
+
+	r.FlushOrder(t.Context(), "t", "o")
+	if len(explained) != 1 || len(rows) != 1 || rows[0].Detail != "SECOND did not apply, because it is closed" {
+		t.Errorf("%v are explained, in the rows %v; want one row for SECOND", explained, rows)
 	}
 }

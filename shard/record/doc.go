@@ -14,7 +14,7 @@
 //
 // A HoldCart succeeds without the benefits that it is refused, and may send several holds. So it reports each refusal itself,
 // to [Record.RefusedInCart]. A third buffer turns those into one row for each order, benefit and reason. A fourth
-// has the rows of [Record.UnmetInCart].
+// has the carts of [Record.MissedInCart].
 //
 // Each buffer is bounded and shared fairly among tenants. Overflow is dropped.
 package record

@@ -47,11 +47,10 @@ type Record struct {
 	now     func() time.Time
 	log     zerolog.Logger
 	observe func(c *ledger.Command, r *ledger.Reply)
-	// refusals, carts and unmet are nil unless KeepRefusals was called.
+	// refusals, carts and missed are nil unless KeepRefusals was called.
 	refusals *refusalBuffer
 	carts    *cartBuffer
-	// unmet has a bound of its own, because it may get a row from every cart.
-	unmet *cartBuffer
+	missed   *missedBuffer
 	// flushing is a semaphore that is held while the calls are written.
 	flushing chan struct{}
 
@@ -256,7 +255,7 @@ func (r *Record) FlushOrder(ctx context.Context, tenant, order string) {
 	if r.hasOrder(tenant, order) {
 		r.flushCalls(context.WithoutCancel(ctx))
 	}
-	if r.carts != nil && (r.carts.hasOrder(tenant, order) || r.unmet.hasOrder(tenant, order)) {
+	if r.carts != nil && (r.carts.hasOrder(tenant, order) || r.missed.hasOrder(tenant, order)) {
 		r.flushCarts(context.WithoutCancel(ctx))
 	}
 }
@@ -266,7 +265,7 @@ func (r *Record) flushCarts(ctx context.Context) {
 		return
 	}
 
-	if err := errors.Join(r.carts.flush(ctx), r.unmet.flush(ctx)); err != nil {
+	if err := errors.Join(r.carts.flush(ctx), r.missed.flush(ctx)); err != nil {
 		r.log.Warn().Err(err).Msg("could not record the refusals of carts; will retry")
 	}
 }

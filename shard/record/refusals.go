@@ -53,7 +53,7 @@ type refusalBuffer struct {
 func (r *Record) KeepRefusals(st *store.Store) {
 	cfg := admission.Config{Name: "recorded", Things: "refusals", Slots: maxRefusals}
 	r.refusals = &refusalBuffer{store: st, pending: map[refusalKey]*pendingRefusal{}, counts: admission.New(cfg), customers: admission.New(cfg), addresses: admission.New(cfg)}
-	r.carts, r.unmet = newCartBuffer(st), newCartBuffer(st)
+	r.carts, r.missed = newCartBuffer(st), newMissedBuffer(r.store)
 }
 
 // RefusedCheck records that a check of a code was refused, like the refusal of an order.

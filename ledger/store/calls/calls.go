@@ -139,7 +139,10 @@ func (c *Calls) Orders(ctx context.Context, tenant, id string) (keys []ledger.Or
 	}
 	orderCalls, err := c.Of(ctx, tenant, id, "")
 	for i := range orderCalls {
-		keys = append(keys, orderCalls[i].OrderKey)
+		// Nothing was refused to a cart that has only missed a campaign.
+		if refusal, _ := CartRefusalOf(&orderCalls[i].CallKey); refusal.Cause != UnmetTerms {
+			keys = append(keys, orderCalls[i].OrderKey)
+		}
 	}
 	return keys, err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	amounts "github.com/coffer-ledger/coffer/ledger/money"
@@ -17,7 +18,7 @@ func addCallEvents(ex *Explanation, callLog []schema.Calls) {
 	for i := range callLog {
 		c := &callLog[i]
 		if refusal, ok := calls.CartRefusalOf(&c.CallKey); ok {
-			ex.Timeline = append(ex.Timeline, cartRefusalEvent(c, &refusal))
+			addCartEvents(ex, c, &refusal)
 			continue
 		}
 		if hasReceipt(ex, c) {
@@ -28,6 +29,42 @@ func addCallEvents(ex *Explanation, callLog []schema.Calls) {
 			codeRefused: c.Reason == ledger.CodeRefused,
 		})
 	}
+}
+
+// addCartEvents appends what a cart has lacked, unless the order has got it since. A code was below its minimum, and the
+// shopper has added a hat: support must not tell them that their code was refused.
+func addCartEvents(ex *Explanation, c *schema.Calls, refusal *calls.CartRefusal) {
+	if refusal.Cause != calls.UnmetTerms {
+		redeemsCode := func(a *ledger.Attempt) bool { return refusal.CodeID != "" && a.RedeemedCode() == refusal.CodeID }
+		if !heldAfter(ex, c.Last, redeemsCode) {
+			ex.Timeline = append(ex.Timeline, cartRefusalEvent(c, refusal))
+		}
+		return
+	}
+
+	for campaign, sentence := range calls.MissedIn(c) {
+		isOfCampaign := func(a *ledger.Attempt) bool { return a.Leg.Bucket.Budget.String() == campaign }
+		if !heldAfter(ex, c.Last, isOfCampaign) {
+			ex.Timeline = append(ex.Timeline, TimelineEvent{Time: c.Last, Op: c.Op, Text: sentence, About: "campaign", AboutID: campaign})
+		}
+	}
+}
+
+// heldAfter reports whether a command after a time has left one of the order's matching attempts with a hold.
+func heldAfter(ex *Explanation, after time.Time, matches func(*ledger.Attempt) bool) bool {
+	holds := func(rc ledger.Receipt) bool {
+		return rc.Rejection == "" && rc.Outcome.Held > 0 && rc.Outcome.At.After(after)
+	}
+
+	for i := range ex.Reservations {
+		attempts := ex.Reservations[i].Attempts
+		for j := range attempts {
+			if matches(&attempts[j]) && slices.ContainsFunc(attempts[j].Receipts, holds) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // cartRefusalEvent describes the calls of HoldCart that were refused a benefit for one reason.

@@ -64,7 +64,9 @@ func TestHeldCartSaysWhichTermsItHasNotMet(t *testing.T) {
 	w.check(w.client.PriceCart(w.Context(), shoesAndSocks("o", "ann")))
 	w.hold(shoesAndSocks("o", "ann"), 8500)
 
-	w.wantRows(w.client, "o", "1 these automatic campaigns did not apply: SMALL, because it does not combine with the discount of campaign SALE; "+
-		"POST, because the goods that it is for cost less than 200.00 BRL")
+	w.wantRows(w.client, "o",
+		"0 SMALL did not apply, because it does not combine with the discount of campaign SALE",
+		"0 POST did not apply, because the goods that it is for cost less than 200.00 BRL",
+		"0 HATS did not apply, because the cart has no goods that it is for, which need the tag hats")
 	w.wantCounts("POST", "")
 }

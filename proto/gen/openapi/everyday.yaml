@@ -254,13 +254,13 @@ components:
       type: string
     CampaignRemark:
       additionalProperties: true
-      description: CampaignRemark says why an automatic campaign has given a cart nothing, or why it could not pay what it would give.
+      description: CampaignRemark says why a campaign has given a cart nothing, or why it could not pay what it would give.
       properties:
         campaign:
           description: Empty for a draft that replaces no campaign.
           type: string
         message:
-          description: An English sentence for staff, such as "FRIDAY has not started."
+          description: An English sentence for staff, such as "POST did not apply, because the cart has no shipping."
           type: string
       type: object
     CartBenefit:
@@ -1545,7 +1545,7 @@ components:
           description: Set if the order belongs to this other region. Send the call there.
           type: string
         remarks:
-          description: With what_if, a remark for each automatic campaign that did not apply or cannot pay.
+          description: With what_if, a remark for each coupon, and each automatic campaign of the currency, that did not apply or cannot pay.
           items:
             $ref: '#/components/schemas/CampaignRemark'
           type: array
@@ -3200,7 +3200,7 @@ components:
       description: WhatIf is the circumstances in which staff try a cart.
       properties:
         campaign:
-          description: The campaign whose discount the draft replaces, if any.
+          description: The campaign whose discount the draft replaces, if any. Its dates still apply.
           maxLength: 257
           type: string
         draft:

@@ -1020,13 +1020,13 @@ components:
           type: string
       type: object
     CampaignRemark:
-      description: CampaignRemark says why an automatic campaign has given a cart nothing, or why it could not pay what it would give.
+      description: CampaignRemark says why a campaign has given a cart nothing, or why it could not pay what it would give.
       properties:
         campaign:
           description: Empty for a draft that replaces no campaign.
           type: string
         message:
-          description: An English sentence for staff, such as "FRIDAY has not started."
+          description: An English sentence for staff, such as "POST did not apply, because the cart has no shipping."
           type: string
       type: object
     CampaignTerms:
@@ -5002,7 +5002,7 @@ components:
           description: |-
             Makes PriceCart try the cart at another time or with a draft, and explain each automatic campaign. HoldCart rejects it.
 
-            It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is INVALID.
+            It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits and freezes, and cannot be combined with order_id, customer, use_wallet or each_line. A coupon counts as unused, and as the shopper's own. The code of a gift card is INVALID.
       required:
         - currency
       type: object
@@ -5055,7 +5055,7 @@ components:
           description: Set if the order belongs to this other region. Send the call there.
           type: string
         remarks:
-          description: With what_if, a remark for each automatic campaign that did not apply or cannot pay.
+          description: With what_if, a remark for each coupon, and each automatic campaign of the currency, that did not apply or cannot pay.
           items:
             $ref: '#/components/schemas/CampaignRemark'
           type: array
@@ -11210,7 +11210,7 @@ components:
       description: 'TimelineEvent is one item in an order''s history: a command that took effect, a group of duplicate commands, a group of commands rejected for the same reason, or another event such as a payment report.'
       properties:
         about:
-          description: For events other than commands on a benefit, the type of their subject, such as "payment". about_id is the subject's id. A "refusal" is a code or a discount that HoldCart has left out, with one event for each exact reason. Its about_id is the code's id, if the code exists.
+          description: For events other than commands on a benefit, the type of their subject, such as "payment". about_id is the subject's id. A "refusal" is a code or a discount that HoldCart has left out, with one event for each exact reason. Its about_id is the code's id, if the code exists. A "campaign" is an automatic one that the latest cart has missed by its terms or dates. Such a campaign, or a code, is no longer listed once the order has got it.
           type: string
         about_id:
           type: string
@@ -12277,7 +12277,7 @@ components:
       description: WhatIf is the circumstances in which staff try a cart.
       properties:
         campaign:
-          description: The campaign whose discount the draft replaces, if any.
+          description: The campaign whose discount the draft replaces, if any. Its dates still apply.
           maxLength: 257
           type: string
         draft:

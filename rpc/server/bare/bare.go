@@ -4,6 +4,7 @@ package bare
 import (
 	"context"
 	"errors"
+	"iter"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -65,10 +66,10 @@ func (noLoad) MaybeSkipBenefit(*ledger.Command, *ledger.Reply)   {}
 // noCallLog is a CallLog that records nothing.
 type noCallLog struct{}
 
-func (noCallLog) RefusedCheck(store.CodeQuery, *ledger.Rejection)  {}
-func (noCallLog) UnmetInCart(ledger.OrderKey, []string)            {}
-func (noCallLog) RefusedInCart(*ledger.Command, *ledger.Rejection) {}
-func (noCallLog) FlushOrder(context.Context, string, string)       {}
+func (noCallLog) RefusedCheck(store.CodeQuery, *ledger.Rejection)         {}
+func (noCallLog) MissedInCart(ledger.OrderKey, iter.Seq2[string, string]) {}
+func (noCallLog) RefusedInCart(*ledger.Command, *ledger.Rejection)        {}
+func (noCallLog) FlushOrder(context.Context, string, string)              {}
 
 // noSignals is an EventSignals that never signals.
 type noSignals struct{}

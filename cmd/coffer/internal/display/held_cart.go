@@ -61,4 +61,7 @@ func printReceipt(c *cli.Context, cart *cofferv1.HoldCartResponse) {
 	for _, miss := range cart.GetNearMisses() {
 		c.Printf("near %q: %s\n", miss.GetLabel(), miss.GetMessage())
 	}
+	for _, remark := range cart.GetRemarks() {
+		c.Printf("%s\n", remark.GetMessage())
+	}
 }

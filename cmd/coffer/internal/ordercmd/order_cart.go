@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
@@ -38,9 +40,38 @@ type cartFlags struct {
 }
 
 type orderPrice struct {
-	Order     string `arg:"" optional:"" help:"Order ID. What that order holds counts as available."`
-	EachLine  bool   `help:"Price each line as a cart of its own, as for a list of products."`
-	cartFlags `embed:""`
+	Order       string `arg:"" optional:"" help:"Order ID. What that order holds counts as available."`
+	EachLine    bool   `help:"Price each line as a cart of its own, as for a list of products."`
+	cartFlags   `embed:""`
+	whatIfFlags `embed:""`
+}
+
+// whatIfFlags are the circumstances in which staff try a cart.
+type whatIfFlags struct {
+	WhatIf   bool      `help:"Ignore funds, limits and freezes, and say why each campaign gives nothing. Marketing and approvers must pass it."`
+	At       time.Time `help:"Price the cart at this time in the future. Implies --what-if." placeholder:"TIME"`
+	Draft    string    `help:"Add an automatic discount, given as the API's JSON. Implies --what-if." placeholder:"JSON"`
+	Replaces string    `help:"The campaign whose discount --draft replaces." placeholder:"CAMPAIGN"`
+}
+
+// whatIf returns nil if none of the flags is given.
+func (f *whatIfFlags) whatIf() (*cofferv1.WhatIf, error) {
+	if *f == (whatIfFlags{}) {
+		return nil, nil
+	}
+
+	w := &cofferv1.WhatIf{Campaign: f.Replaces}
+	if !f.At.IsZero() {
+		w.Time = timestamppb.New(f.At)
+	}
+
+	if f.Draft != "" {
+		w.Draft = &cofferv1.Discount{}
+		if err := protojson.Unmarshal([]byte(f.Draft), w.Draft); err != nil {
+			return nil, cli.Usagef(`--draft is not a discount such as {"percent":20,"minimum_minor":5000}: %v`, err)
+		}
+	}
+	return w, nil
 }
 
 func (orderPrice) Help() string {
@@ -50,7 +81,8 @@ it shows a cart or a product. A code that cannot be used is left out, and shown 
 Examples:
   coffer order price --currency BRL --item shoes=100.00
   coffer order price o-1003 --currency BRL --item shoes=100.00 --customer c-17 --code SPRING10
-  coffer order price --currency BRL --each-line --item shoes=100.00 --item hat=20.00`
+  coffer order price --currency BRL --each-line --item shoes=100.00 --item hat=20.00
+  coffer order price --currency BRL --item shoes=100.00 --at 2030-11-29T00:00:00Z --draft '{"percent":30}'`
 }
 
 func (o *orderPrice) Run(c *cli.Context) error {
@@ -59,6 +91,9 @@ func (o *orderPrice) Run(c *cli.Context) error {
 		return err
 	}
 	req.EachLine = o.EachLine
+	if req.WhatIf, err = o.whatIf(); err != nil {
+		return err
+	}
 
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.HoldCartResponse, error) {
 		return s.PriceCart(ctx, req)

@@ -35,7 +35,8 @@ func writeRoles(p *page) {
 	p.paragraph("If a server has a tokens file, each call requires a token with one of the call's roles. `coffer token new` creates a token. " +
 		"Several roles together permit what each of them does.")
 	p.paragraph("The last column says which API keys may make a call; a restricted key must name its own budgets. " +
-		"In `Execute` and `Preview`, checkout, gateway, marketing and support may send only the commands that they may send alone.")
+		"In `Execute` and `Preview`, checkout, gateway, marketing and support may send only the commands that they may send alone. " +
+		"In `PriceCart`, approver and marketing must send `what_if`, and service and checkout may not.")
 	p.table("Role", "Purpose")
 	for _, name := range access.AllRoles().Names() {
 		p.row(code(name), p.describe("the role "+name, rolePurposes[name]))

@@ -210,7 +210,8 @@ type HoldCartRequest struct {
 	// Makes PriceCart try the cart at another time or with a draft, and explain each automatic campaign. HoldCart rejects it.
 	//
 	// It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits and freezes,
-	// and cannot be combined with order_id, customer or use_wallet. The code of a gift card is INVALID.
+	// and cannot be combined with order_id, customer, use_wallet or each_line. A coupon counts as unused, and as the shopper's
+	// own. The code of a gift card is INVALID.
 	WhatIf        *WhatIf `protobuf:"bytes,17,opt,name=what_if,json=whatIf,proto3" json:"what_if,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -365,7 +366,7 @@ type WhatIf struct {
 	Time *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
 	// A discount that no campaign has yet. It applies as if an automatic campaign had it.
 	Draft *Discount `protobuf:"bytes,2,opt,name=draft,proto3" json:"draft,omitempty"`
-	// The campaign whose discount the draft replaces, if any.
+	// The campaign whose discount the draft replaces, if any. Its dates still apply.
 	Campaign      string `protobuf:"bytes,3,opt,name=campaign,proto3" json:"campaign,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -422,12 +423,12 @@ func (x *WhatIf) GetCampaign() string {
 	return ""
 }
 
-// CampaignRemark says why an automatic campaign has given a cart nothing, or why it could not pay what it would give.
+// CampaignRemark says why a campaign has given a cart nothing, or why it could not pay what it would give.
 type CampaignRemark struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty for a draft that replaces no campaign.
 	Campaign string `protobuf:"bytes,1,opt,name=campaign,proto3" json:"campaign,omitempty"`
-	// An English sentence for staff, such as "FRIDAY has not started."
+	// An English sentence for staff, such as "POST did not apply, because the cart has no shipping."
 	Message       string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -292,7 +292,7 @@ type HoldCartResponse struct {
 	Region string `protobuf:"bytes,13,opt,name=region,proto3" json:"region,omitempty"`
 	// Up to five automatic discounts that the cart would get with a little more, nearest first. Only PriceCart lists them.
 	NearMisses []*NearMiss `protobuf:"bytes,14,rep,name=near_misses,json=nearMisses,proto3" json:"near_misses,omitempty"`
-	// With what_if, a remark for each automatic campaign that did not apply or cannot pay.
+	// With what_if, a remark for each coupon, and each automatic campaign of the currency, that did not apply or cannot pay.
 	Remarks       []*CampaignRemark `protobuf:"bytes,15,rep,name=remarks,proto3" json:"remarks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

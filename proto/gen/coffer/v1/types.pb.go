@@ -2034,7 +2034,8 @@ type TimelineEvent struct {
 	CorrelationIds []string `protobuf:"bytes,10,rep,name=correlation_ids,json=correlationIds,proto3" json:"correlation_ids,omitempty"`
 	// For events other than commands on a benefit, the type of their subject, such as "payment". about_id is the
 	// subject's id. A "refusal" is a code or a discount that HoldCart has left out, with one event for each exact reason. Its
-	// about_id is the code's id, if the code exists.
+	// about_id is the code's id, if the code exists. A "campaign" is an automatic one that the latest cart has missed by its
+	// terms or dates. Such a campaign, or a code, is no longer listed once the order has got it.
 	About         string `protobuf:"bytes,11,opt,name=about,proto3" json:"about,omitempty"`
 	AboutId       string `protobuf:"bytes,12,opt,name=about_id,json=aboutId,proto3" json:"about_id,omitempty"`
 	unknownFields protoimpl.UnknownFields

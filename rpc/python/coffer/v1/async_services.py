@@ -2015,8 +2015,8 @@ class ReservationService(AsyncService):
         HoldCart rejects it.
 
         It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
-        and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
-        INVALID.
+        and freezes, and cannot be combined with order_id, customer, use_wallet or each_line. A coupon counts as
+        unused, and as the shopper's own. The code of a gift card is INVALID.
         """
         return await self._unary("ReservationService/PriceCart", messages.HoldCartResponse, {
             "order_id": order_id,
@@ -2123,8 +2123,8 @@ class ReservationService(AsyncService):
         HoldCart rejects it.
 
         It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
-        and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
-        INVALID.
+        and freezes, and cannot be combined with order_id, customer, use_wallet or each_line. A coupon counts as
+        unused, and as the shopper's own. The code of a gift card is INVALID.
         """
         return await self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
             "order_id": order_id,

@@ -1611,7 +1611,9 @@ class TimelineEvent(TypedDict):
     correlation_ids: List[str]
     #: For events other than commands on a benefit, the type of their subject, such as "payment". about_id is the
     #: subject's id. A "refusal" is a code or a discount that HoldCart has left out, with one event for each exact
-    #: reason. Its about_id is the code's id, if the code exists.
+    #: reason. Its about_id is the code's id, if the code exists. A "campaign" is an automatic one that the latest
+    #: cart has missed by its terms or dates. Such a campaign, or a code, is no longer listed once the order has got
+    #: it.
     about: str
     about_id: str
 
@@ -2014,7 +2016,7 @@ class WhatIf(TypedDict, total=False):
     time: Timestamp
     #: A discount that no campaign has yet. It applies as if an automatic campaign had it.
     draft: Discount
-    #: The campaign whose discount the draft replaces, if any.
+    #: The campaign whose discount the draft replaces, if any. Its dates still apply.
     campaign: str
 
 
@@ -2275,12 +2277,11 @@ class NearMiss(TypedDict):
 
 
 class CampaignRemark(TypedDict):
-    """CampaignRemark says why an automatic campaign has given a cart nothing, or why it could not pay what it would
-    give.
+    """CampaignRemark says why a campaign has given a cart nothing, or why it could not pay what it would give.
     """
     #: Empty for a draft that replaces no campaign.
     campaign: str
-    #: An English sentence for staff, such as "FRIDAY has not started."
+    #: An English sentence for staff, such as "POST did not apply, because the cart has no shipping."
     message: str
 
 
@@ -2314,7 +2315,8 @@ class HoldCartResponse(TypedDict):
     #: Up to five automatic discounts that the cart would get with a little more, nearest first. Only PriceCart
     #: lists them.
     near_misses: List[NearMiss]
-    #: With what_if, a remark for each automatic campaign that did not apply or cannot pay.
+    #: With what_if, a remark for each coupon, and each automatic campaign of the currency, that did not apply or
+    #: cannot pay.
     remarks: List[CampaignRemark]
 
 
@@ -3758,8 +3760,8 @@ class HoldCartRequest(TypedDict, total=False):
     #: rejects it.
     #:
     #: It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
-    #: and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
-    #: INVALID.
+    #: and freezes, and cannot be combined with order_id, customer, use_wallet or each_line. A coupon counts as
+    #: unused, and as the shopper's own. The code of a gift card is INVALID.
     what_if: WhatIf
 
 

@@ -134,8 +134,8 @@ class Orders(Service):
         HoldCart rejects it.
 
         It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
-        and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
-        INVALID.
+        and freezes, and cannot be combined with order_id, customer, use_wallet or each_line. A coupon counts as
+        unused, and as the shopper's own. The code of a gift card is INVALID.
         """
         check_prices(lines)
         response = self._unary("ReservationService/PriceCart", messages.HoldCartResponse, {
@@ -244,8 +244,8 @@ class Orders(Service):
         HoldCart rejects it.
 
         It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
-        and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
-        INVALID.
+        and freezes, and cannot be combined with order_id, customer, use_wallet or each_line. A coupon counts as
+        unused, and as the shopper's own. The code of a gift card is INVALID.
         """
         check_prices(lines)
         response = self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
@@ -745,8 +745,8 @@ class AsyncOrders(AsyncService):
         HoldCart rejects it.
 
         It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
-        and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
-        INVALID.
+        and freezes, and cannot be combined with order_id, customer, use_wallet or each_line. A coupon counts as
+        unused, and as the shopper's own. The code of a gift card is INVALID.
         """
         check_prices(lines)
         response = await self._unary("ReservationService/PriceCart", messages.HoldCartResponse, {
@@ -855,8 +855,8 @@ class AsyncOrders(AsyncService):
         HoldCart rejects it.
 
         It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits
-        and freezes, and cannot be combined with order_id, customer or use_wallet. The code of a gift card is
-        INVALID.
+        and freezes, and cannot be combined with order_id, customer, use_wallet or each_line. A coupon counts as
+        unused, and as the shopper's own. The code of a gift card is INVALID.
         """
         check_prices(lines)
         response = await self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/money"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -38,6 +39,21 @@ const (
 // OfCampaign returns the availability of a campaign's own discount.
 func OfCampaign(campaign *store.Standing, now time.Time) cofferv1.Availability {
 	return ofDiscount(campaign, discount.OfCampaign(&campaign.Policy), now)
+}
+
+// Lack says why a running campaign cannot pay an amount, as in "is not funded", or returns "".
+func Lack(campaign *store.Standing, amount int64, now time.Time) string {
+	switch state := OfCampaign(campaign, now); {
+	case state == frozen:
+		return "is frozen"
+	case state == notFunded:
+		return "is not funded"
+	case amount > campaign.Total.Available:
+		return "has only " + money.Text(campaign.Total.Available, campaign.Currency) + " left"
+	case !canPay(campaign, amount):
+		return "has reached a limit"
+	}
+	return ""
 }
 
 // OfWallet returns the availability of a gift card's current code, or the state of any other wallet.

@@ -65,9 +65,10 @@ type read struct {
 	done chan struct{}
 	err  error
 
-	campaign *store.CampaignRows
-	funds    *views.Budget
-	locks    store.GuessLocks
+	campaign  *store.CampaignRows
+	funds     *views.Budget
+	locks     store.GuessLocks
+	schedules []pricing.Schedule
 	// The memory's lock guards offers.
 	offers []Offer
 }
@@ -117,11 +118,11 @@ func (m *Memory) fill(ctx context.Context, k key, r, last *read) {
 	case ofFunds:
 		r.funds, r.err = m.readFunds(ctx, ledger.ParseBudget(k.tenant, k.campaign))
 	case ofOffers:
-		automatic, r.err = m.store.AutomaticCampaigns(ctx, k.tenant)
+		automatic, r.err = m.store.AutomaticCampaignsSince(ctx, k.tenant, r.began.Add(-pricing.RecentEnd))
 	case ofLocks:
 		r.locks, r.err = m.store.ReadGuessLocks(ctx, k.tenant)
 	}
-	offers := offersOf(automatic)
+	offers, schedules := offersOf(automatic, r.began)
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -131,7 +132,7 @@ func (m *Memory) fill(ctx context.Context, k key, r, last *read) {
 	}
 
 	// New funds on this node end a suspension, but the passing of a read does not.
-	r.offers = offers
+	r.offers, r.schedules = offers, schedules
 	if last != nil && last.changes == r.changes {
 		keepShortages(r.offers, last.offers)
 	}

@@ -13,8 +13,7 @@ import (
 // Offer is an automatic campaign. Its funds, its limits and a freeze are decided in the hold.
 type Offer struct {
 	pricing.Offer
-	currency     string
-	starts, ends time.Time
+	schedule *pricing.Schedule
 
 	// rejected is the time of the offer's shortage.
 	rejected time.Time
@@ -23,16 +22,19 @@ type Offer struct {
 // IsShort reports whether the campaign has rejected an amount within the last second.
 func (o *Offer) IsShort() bool { return o.Shortage.Ceiling != 0 }
 
-func (o *Offer) runsAt(now time.Time) bool {
-	return !now.Before(o.starts) && (o.ends.IsZero() || now.Before(o.ends))
+// Offers is what a cart learns of its tenant's automatic campaigns.
+type Offers struct {
+	// Running has copies of the offers in the cart's currency that are within their schedule.
+	Running  []Offer
+	Calendar pricing.Calendar
 }
 
-// Offers returns copies of a tenant's offers in a currency that are within their schedule.
-func (m *Memory) Offers(ctx context.Context, tenant, currency string) ([]Offer, error) {
+// OffersAt returns the offers for a cart at a time, which must not be in the past.
+func (m *Memory) OffersAt(ctx context.Context, tenant, currency string, at time.Time) (Offers, error) {
 	now := m.store.Now()
 	r := m.recall(ctx, key{subject: ofOffers, tenant: tenant}, now)
 	if err := r.await(ctx); err != nil {
-		return nil, err
+		return Offers{}, err
 	}
 
 	m.mu.Lock()
@@ -43,21 +45,28 @@ func (m *Memory) Offers(ctx context.Context, tenant, currency string) ([]Offer, 
 		if o.IsShort() && !isRecent(o.rejected, now) {
 			o.Shortage = pricing.Shortage{}
 		}
-		if o.currency == currency && o.runsAt(now) {
+		if o.schedule.Currency == currency && o.schedule.RunsAt(at) {
 			running = append(running, o)
 		}
 	}
-	return running, nil
+	return Offers{running, pricing.Calendar{Schedules: r.schedules, Now: at}}, nil
 }
 
-func offersOf(campaigns []*ledger.Budget) (offers []Offer) {
-	for _, c := range campaigns {
+// offersOf returns the schedule of each campaign, and the offers of those that have not ended.
+func offersOf(campaigns []*ledger.Budget, now time.Time) (offers []Offer, schedules []pricing.Schedule) {
+	schedules = make([]pricing.Schedule, len(campaigns))
+	for i, c := range campaigns {
+		schedules[i] = pricing.Schedule{Campaign: c.ID.String(), Currency: c.Currency, Starts: c.Policy.Starts, Ends: c.Policy.Ends}
+		if hasEnded := !c.Policy.Ends.IsZero() && !now.Before(c.Policy.Ends); hasEnded {
+			continue
+		}
+
 		if terms := discount.OfCampaign(&c.Policy); terms != nil {
-			priced := pricing.Offer{Campaign: c.ID.String(), Name: c.Policy.DisplayName, Terms: terms}
-			offers = append(offers, Offer{Offer: priced, currency: c.Currency, starts: c.Policy.Starts, ends: c.Policy.Ends})
+			priced := pricing.Offer{Campaign: schedules[i].Campaign, Name: c.Policy.DisplayName, Terms: terms}
+			offers = append(offers, Offer{Offer: priced, schedule: &schedules[i]})
 		}
 	}
-	return offers
+	return offers, schedules
 }
 
 func keepShortages(offers, earlier []Offer) {

@@ -259,7 +259,7 @@ func (c *Cart) Assume(checked Checked) (applies bool) {
 
 // Admits reports whether the cart's tags let a discount apply, whatever the cart's prices are.
 func (c *Cart) Admits(terms *cofferv1.Discount) bool {
-	return c.mismatch(terms, c.selectionOf(terms)) == ""
+	return c.matches(terms, c.selectionOf(terms))
 }
 
 // Offer is an automatic campaign.

@@ -15,7 +15,8 @@ const (
 	// maxCodes is the bound that the schema sets.
 	maxCodes = 5
 	// maxLines is the size of the largest cart with the two lines that a trial adds, and one that each promotion cuts off.
-	maxLines = ledger.MaxQuoteLines + 2 + ledger.MaxAutomatic + maxCodes
+	// The draft of a what_if is a promotion too.
+	maxLines = ledger.MaxQuoteLines + 2 + ledger.MaxAutomatic + maxCodes + 1
 )
 
 // lineSet has positions of lines.

@@ -59,7 +59,7 @@ func (c *Cart) List() *Listing {
 
 	var lines lineSet
 	for _, b := range c.benefits {
-		if s := c.selectionOf(b.terms); lowersProducts(b.terms) && c.mismatch(b.terms, s) == "" {
+		if s := c.selectionOf(b.terms); lowersProducts(b.terms) && c.matches(b.terms, s) {
 			b.ceiling = 0 // its trial decides for all lines
 			l.campaigns, lines = append(l.campaigns, listed{Benefit: b, goods: s.goods}), lines.union(s.goods)
 		}

@@ -2,6 +2,7 @@ package pricing
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -54,17 +55,76 @@ func (p *Priced) wouldGive(b *Benefit) int64 {
 	return 0
 }
 
-// Unmet explains each automatic campaign that the cart's tags admit, and whose terms leave it out, as in "POST, because the
-// goods that it is for cost less than 50.00 USD". It omits those that [Priced.Refused] lists.
-func (p *Priced) Unmet() (clauses []string) {
-	for _, promo := range p.draft.promotions {
-		isRefused := slices.ContainsFunc(p.refusals(), func(r refusal) bool { return r.Benefit == promo.Benefit })
-		if !promo.automatic || isRefused || slices.Contains(p.applied, promo.Benefit) || !promo.isAdmitted {
-			continue
+// MissesAny reports whether Missed yields anything. It builds no sentence.
+func (p *Priced) MissesAny(calendar Calendar) bool {
+	for i := range calendar.Schedules {
+		if calendar.isMissed(&calendar.Schedules[i], p.Hold.GetCurrency()) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(p.draft.promotions, p.isUnmet)
+}
+
+// isUnmet reports whether a promotion is an automatic campaign that only its terms leave out.
+func (p *Priced) isUnmet(promo *promotion) bool {
+	if !promo.automatic || slices.Contains(p.applied, promo.Benefit) {
+		return false
+	}
+	return !slices.ContainsFunc(p.refusals(), func(r refusal) bool { return r.Benefit == promo.Benefit })
+}
+
+// Missed yields each automatic campaign that its terms or its dates leave out, with a reason for staff, such as "the goods
+// that it is for cost less than 50.00 USD". It omits those that [Priced.Refused] lists. The campaigns that the cart's tags
+// admit come first, and those that do not run come last.
+//
+// It builds the reasons when it runs. That may be later and on another goroutine, if nothing else uses p or its cart by then.
+func (p *Priced) Missed(calendar Calendar) iter.Seq2[string, string] {
+	return func(yield func(campaign, why string) bool) {
+		unmet := filter(p.draft.promotions, p.isUnmet)
+		admitted := filter(unmet, func(promo *promotion) bool { return promo.isAdmitted })
+		others := filter(unmet, func(promo *promotion) bool { return !promo.isAdmitted })
+
+		for _, promo := range slices.Concat(admitted, others) {
+			if _, why := p.whyLeftOut(promo); !yield(promo.budget, why) {
+				return
+			}
 		}
 
-		_, why := p.whyLeftOut(promo)
-		clauses = append(clauses, promo.budget+", because "+why)
+		for i := range calendar.Schedules {
+			s := &calendar.Schedules[i]
+			if calendar.isMissed(s, p.Hold.GetCurrency()) && !yield(s.Campaign, s.WhyIdle(calendar.Now)) {
+				return
+			}
+		}
 	}
-	return clauses
+}
+
+// excludedTag returns a tag of except that keeps a discount off one of the cart's lines, or "".
+func (d *draft) excludedTag(terms *cofferv1.Discount) string {
+	whole := d.selectionOf(&cofferv1.Discount{Only: terms.GetOnly(), GiftTags: terms.GetGiftTags(), FreeShipping: terms.GetFreeShipping()})
+	lines := whole.goods.union(whole.gifts).union(whole.shipping)
+
+	for i, tag := range terms.GetExcept() {
+		if d.taggedAny(terms.GetExcept()[i : i+1]).overlaps(lines) {
+			return tag
+		}
+	}
+	return ""
+}
+
+// withExclusion adds to the reason why a promotion is left out that it excludes some of the cart's lines. If those are all
+// its goods, no larger cart of them would get it, so that is the whole reason.
+func (d *draft) withExclusion(promo *promotion, why string) string {
+	if len(promo.terms.GetExcept()) == 0 || d.lackingTag(promo.terms) != "" {
+		return why
+	}
+
+	switch tag := d.excludedTag(promo.terms); {
+	case tag == "":
+		return why
+	case promo.goods.isEmpty():
+		return "it excludes the goods with the tag " + tag
+	default:
+		return why + "; it excludes the lines with the tag " + tag
+	}
 }

@@ -52,16 +52,30 @@ func (c *Cart) shippingFor(only []string) lineSet {
 
 // mismatch says why the cart's tags rule out a discount with these lines, or returns "".
 func (c *Cart) mismatch(terms *cofferv1.Discount, s selection) string {
+	if c.matches(terms, s) {
+		return ""
+	}
+
+	if tag := c.lackingTag(terms); tag != "" {
+		return "the cart lacks the tag " + tag
+	}
+	return "the cart has no goods that it is for, which need the tag " + strings.Join(terms.GetOnly(), " or ")
+}
+
+// matches reports whether the cart's tags admit a discount with these lines.
+func (c *Cart) matches(terms *cofferv1.Discount, s selection) bool {
+	// Free shipping only for books must not ship a cart without a book.
+	lacksGoods := len(terms.GetOnly()) > 0 && s.goods.isEmpty()
+	return !lacksGoods && c.lackingTag(terms) == ""
+}
+
+// lackingTag returns a tag that a discount requires and the cart lacks, or "".
+func (c *Cart) lackingTag(terms *cofferv1.Discount) string {
 	for _, tag := range terms.GetRequires() {
 		isSame := func(other string) bool { return c.fold(other) == c.fold(tag) }
 		if !slices.ContainsFunc(c.request.GetTags(), isSame) {
-			return "the cart lacks the tag " + tag
+			return tag
 		}
-	}
-
-	// Free shipping only for books must not ship a cart without a book.
-	if len(terms.GetOnly()) > 0 && s.goods.isEmpty() {
-		return "the cart has no goods that it is for, which need the tag " + strings.Join(terms.GetOnly(), " or ")
 	}
 	return ""
 }
@@ -105,7 +119,7 @@ func (e extent) reaches(tier *cofferv1.DiscountTier) bool {
 // pickUnits decides which goods a promotion may lower, once the gifts have picked theirs.
 func (d *draft) pickUnits(p *promotion) {
 	p.whole = d.extentOf(p, p.goods, d.own.open)
-	p.isAdmitted = d.mismatch(p.terms, p.selection) == ""
+	p.isAdmitted = d.matches(p.terms, p.selection)
 	if p.isGift() {
 		return
 	}

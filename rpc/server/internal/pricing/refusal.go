@@ -145,15 +145,17 @@ func (p *Priced) whyLeftOut(promo *promotion) (_ cofferv1.RefusalReason, why str
 
 	switch mismatch := p.draft.mismatch(b.terms, promo.selection); {
 	case mismatch != "":
-		return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, mismatch
+		return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, p.draft.withExclusion(promo, mismatch)
 	case !counted.reaches(promo.tiers[0]):
-		return cofferv1.RefusalReason_REFUSAL_REASON_BELOW_MINIMUM, p.whyBelowMinimum(promo, counted)
+		return cofferv1.RefusalReason_REFUSAL_REASON_BELOW_MINIMUM, p.draft.withExclusion(promo, p.whyBelowMinimum(promo, counted))
 	case promo.fits(), p.draft.isKeptOff(promo):
 		return cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, p.whyDisplaced(promo)
 	case p.draft.lacksLine(promo) && promo.isGift():
 		return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, "the cart lacks the gift, which needs the tag " + strings.Join(b.terms.GetGiftTags(), " or ")
+	case p.draft.lacksLine(promo):
+		return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, "the cart has no shipping"
 	}
-	return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, "the cart has nothing that it could lower"
+	return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, p.draft.withExclusion(promo, "the cart has nothing that it could lower")
 }
 
 // countedFor returns what counts for the minimums of a promotion that is left out. Beside boots with an exclusive discount,

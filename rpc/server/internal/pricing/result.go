@@ -1,6 +1,7 @@
 package pricing
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -77,6 +78,28 @@ func (p *Priced) SoldOut(r *ledger.Rejection) (campaign string, _ Shortage) {
 		return b.budget, Shortage{p.stack.layerOf(b).amount(), common}
 	}
 	return "", Shortage{}
+}
+
+// Promotions yields the campaign and the amount of each coupon and automatic discount that applies.
+func (p *Priced) Promotions() iter.Seq2[string, int64] {
+	return func(yield func(campaign string, amount int64) bool) {
+		for i := range p.stack.layers {
+			if l := &p.stack.layers[i]; l.terms != nil && !yield(l.budget, l.amount()) {
+				return
+			}
+		}
+	}
+}
+
+// UnheldResponse describes the cart as if an order had accepted its hold. The cart must have no gift card or store credit,
+// whose amounts only an order knows.
+func (p *Priced) UnheldResponse() *cofferv1.HoldCartResponse {
+	o := &cofferv1.Order{TotalMinor: p.Hold.TotalMinor, DueMinor: new(p.Hold.GetTotalMinor()), Currency: p.Hold.GetCurrency()}
+	for _, b := range p.Hold.GetBenefits() {
+		*o.DueMinor -= b.GetAmountMinor()
+		o.Benefits = append(o.Benefits, &cofferv1.BenefitState{BenefitKey: b.GetBenefitKey(), HeldMinor: b.GetAmountMinor()})
+	}
+	return p.Response(o)
 }
 
 // Response describes the cart, once its order has accepted the hold.

@@ -66,7 +66,7 @@ var table = map[string]Row{
 	api.BudgetServiceReceiveShareProcedure:      {Roles: region, Kind: Command},
 	api.BudgetServiceRecoverShareProcedure:      {Roles: proposer, Kind: Command},
 
-	api.ReservationServicePriceCartProcedure:           {Roles: service | checkout, Kind: Check, NewWork: true},
+	api.ReservationServicePriceCartProcedure:           {Roles: service | checkout | approver | marketing, Kind: Check, NewWork: true},
 	api.ReservationServiceHoldCartProcedure:            {Roles: service | checkout, Kind: Command, NewWork: true},
 	api.ReservationServiceHoldOrderProcedure:           {Roles: service | checkout, Kind: Command, NewWork: true},
 	api.ReservationServiceCommitOrderProcedure:         {Roles: service | checkout, Kind: Command},

@@ -142,7 +142,8 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
    * Makes PriceCart try the cart at another time or with a draft, and explain each automatic campaign. HoldCart rejects it.
    *
    * It is for operators, approvers and marketing, and the last two roles must send it. It ignores funds, limits and freezes,
-   * and cannot be combined with order_id, customer or use_wallet. The code of a gift card is INVALID.
+   * and cannot be combined with order_id, customer, use_wallet or each_line. A coupon counts as unused, and as the shopper's
+   * own. The code of a gift card is INVALID.
    *
    * @generated from field: coffer.v1.WhatIf what_if = 17;
    */
@@ -177,7 +178,7 @@ export type WhatIf = Message<"coffer.v1.WhatIf"> & {
   draft?: Discount | undefined;
 
   /**
-   * The campaign whose discount the draft replaces, if any.
+   * The campaign whose discount the draft replaces, if any. Its dates still apply.
    *
    * @generated from field: string campaign = 3;
    */
@@ -192,7 +193,7 @@ export const WhatIfSchema: GenMessage<WhatIf> = /*@__PURE__*/
   messageDesc(file_coffer_v1_cart, 1);
 
 /**
- * CampaignRemark says why an automatic campaign has given a cart nothing, or why it could not pay what it would give.
+ * CampaignRemark says why a campaign has given a cart nothing, or why it could not pay what it would give.
  *
  * @generated from message coffer.v1.CampaignRemark
  */
@@ -205,7 +206,7 @@ export type CampaignRemark = Message<"coffer.v1.CampaignRemark"> & {
   campaign: string;
 
   /**
-   * An English sentence for staff, such as "FRIDAY has not started."
+   * An English sentence for staff, such as "POST did not apply, because the cart has no shipping."
    *
    * @generated from field: string message = 2;
    */

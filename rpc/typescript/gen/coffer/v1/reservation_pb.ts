@@ -127,7 +127,7 @@ export type HoldCartResponse = Message<"coffer.v1.HoldCartResponse"> & {
   nearMisses: NearMiss[];
 
   /**
-   * With what_if, a remark for each automatic campaign that did not apply or cannot pay.
+   * With what_if, a remark for each coupon, and each automatic campaign of the currency, that did not apply or cannot pay.
    *
    * @generated from field: repeated coffer.v1.CampaignRemark remarks = 15;
    */

@@ -840,7 +840,8 @@ export type TimelineEvent = Message<"coffer.v1.TimelineEvent"> & {
   /**
    * For events other than commands on a benefit, the type of their subject, such as "payment". about_id is the
    * subject's id. A "refusal" is a code or a discount that HoldCart has left out, with one event for each exact reason. Its
-   * about_id is the code's id, if the code exists.
+   * about_id is the code's id, if the code exists. A "campaign" is an automatic one that the latest cart has missed by its
+   * terms or dates. Such a campaign, or a code, is no longer listed once the order has got it.
    *
    * @generated from field: string about = 11;
    */
