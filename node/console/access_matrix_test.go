@@ -138,6 +138,7 @@ var pageCalls = map[string][2]string{
 	"owing":       {"ReservationService/ListOwingOrders"},
 	"to-collect":  {"ReservationService/ListOrdersToCollect"},
 	"order-cases": {"CaseService/ListCases"},
+	"try-cart":    {"ReservationService/PriceCart"},
 }
 
 // Every call and page admits exactly the visitors that the role reference names. Pages are slow, so without

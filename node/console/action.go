@@ -178,6 +178,8 @@ type confirmation struct {
 	Danger bool
 	// Back is the URL of the cancel link.
 	Back string
+	// TryURL, if set, links the preview of a discount to "Try a cart".
+	TryURL string
 
 	// Error is the error from the last submission or from the preview.
 	Error *userError

@@ -130,6 +130,7 @@ func (v *visit) previewDiscount(form *confirmation, b *cofferv1.Budget) ([]field
 		return nil, err
 	}
 
+	form.TryURL = v.draftURL(changed, b.GetBudget())
 	form.Summary = slices.Concat(form.Summary, rivals, overrideSummary(overrides, b), []labeledText{{"Reason", v.arg("reason")}})
 	form.Notes = append(form.Notes, checkoutNotes(m.GetDiscount())...)
 	if removes {

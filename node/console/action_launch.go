@@ -104,12 +104,14 @@ func (v *visit) confirmCampaign() (*confirmation, error) {
 		}
 
 		m := c.Budget
-		rivals, err := v.rivalSummary(&cofferv1.Budget{
+		launched := &cofferv1.Budget{
 			Budget: m.GetBudget(), Currency: m.GetCurrency(), Discount: m.GetDiscount(), StartTime: m.GetStartTime(), EndTime: m.GetEndTime(),
-		})
+		}
+		rivals, err := v.rivalSummary(launched)
 		if err != nil {
 			return err
 		}
+		form.TryURL = v.draftURL(launched, "")
 
 		form.Text, form.Summary, form.Notes = launchSentence(c), append(v.campaignSummary(c), rivals...), launchNotes(c)
 		return v.previewFirstFunds(form, m.GetCurrency(), c.Funds)

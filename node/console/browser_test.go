@@ -141,7 +141,7 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 		"create-campaign?offer=bundle&via=shared", newSpring + "offer=shop&via=automatic", strings.Replace(promotion, "TENOFF", "WINTER", 1), "budget?id=TENOFF", "add-codes?id=TENOFF",
 		"change-discount?id=TENOFF", "change-discount?id=TENOFF&offer=choose", "change-discount?id=TENOFF&percent=15&except=sale&only=shoes&automatic=yes&version=1&reason=r",
 		"order?id=short", "order?id=basket", "release-order?id=o-4", "search?q=ana@example.com",
-		pricedPage,
+		pricedPage, "try-cart", "try-cart?currency=BRL&item1=shoes&each1=60&each2=15&tags2=sale&codes=NONE&offer=amount&shown=amount&off=5",
 		"cards", linedPage, "orders", "customer?id=c-55", "owing", "return?id=lined", "return?id=lined&reason=r&" + sockUnits + "=1", "payout?id=lined", "store-credit?order=lined",
 	} {
 		do(t, ctx, chromedp.Navigate(at+"/"+path))

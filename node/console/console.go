@@ -129,6 +129,8 @@ var views = map[string]view{
 	"owing":       (*visit).owingOrders,
 	"to-collect":  (*visit).ordersToCollect,
 	"order-cases": (*visit).ordersWithCases,
+
+	tryCartPath: (*visit).tryCart,
 }
 
 // Mount registers the pages on mux, which may also serve other paths.
@@ -143,6 +145,7 @@ func (c *Console) Mount(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+importPath, c.authenticated((*visit).importPage))
 	mux.HandleFunc("POST "+importPath, c.authenticated((*visit).importPage))
 	mux.HandleFunc("POST /search", c.authenticated(func(v *visit) { v.show((*visit).search) }))
+	mux.HandleFunc("POST /"+tryCartPath, c.authenticated(func(v *visit) { v.show((*visit).tryCart) }))
 	mux.HandleFunc("POST /show", c.authenticated((*visit).showForm))
 	mux.HandleFunc("GET /zone", c.authenticated(func(v *visit) { v.confirm(zoneAction) }))
 	mux.HandleFunc("POST /zone", c.authenticated(func(v *visit) { v.submit(zoneAction) }))

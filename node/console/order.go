@@ -20,6 +20,7 @@ type orderPage struct {
 	// Timeline has every event. Story, which reservations do not have, leaves out those of single benefits.
 	Timeline, Story []timelineRow
 	Refusals        []timelineRow  // what the order's carts were refused, which neither of the two repeats
+	Missed          []timelineRow  // the automatic campaigns that its latest cart did not get
 	Waiting         []*approvalRow // open requests
 	Budgets         []string       // budgets with entries for the order
 	Actions         []link
@@ -92,9 +93,12 @@ func (d *orderPage) loadWaiting(v *visit) error {
 func newOrderPage(res *cofferv1.ExplainOrderResponse) *orderPage {
 	d := &orderPage{ExplainOrderResponse: res, Attributes: map[string]string{}}
 	for _, row := range timelineRows(res.GetTimeline(), res.GetReservations()) {
-		if row.GetAbout() == "refusal" {
+		switch row.GetAbout() {
+		case "refusal":
 			d.Refusals = append(d.Refusals, row)
-		} else {
+		case "campaign":
+			d.Missed = append(d.Missed, row)
+		default:
 			d.Timeline = append(d.Timeline, row)
 		}
 	}

@@ -131,12 +131,17 @@ func withoutErrorCode(text string) string {
 	return strings.Replace(text, m[0], m[1]+label, 1)
 }
 
+// missedMinimum matches the refusal of a code whose cart was too small, which is nobody's fault.
+var missedMinimum = regexp.MustCompile(`: the goods that it is for (cost less|have fewer) than `)
+
 // effectOf returns the marker of an event and the amount that it moved.
 func effectOf(e *cofferv1.TimelineEvent, currency string) (marker string, effect template.HTML) {
 	d := e.GetEntry().GetDelta()
 	switch {
 	case e.GetReason() == approvalRequired:
 		return "quiet", `<span class="dim">needs approval</span>`
+	case e.GetAbout() == "refusal" && missedMinimum.MatchString(e.GetText()):
+		return "quiet", `<span class="dim">refused` + repeatCount(e.GetCount()) + "</span>"
 	case e.GetReason() != "", isRefusedRevision(e), e.GetEntry() == nil && strings.HasPrefix(e.GetText(), "refused:"):
 		return "refused", `<b class="bad">refused` + repeatCount(e.GetCount()) + "</b>"
 	case e.GetCount() > 0:

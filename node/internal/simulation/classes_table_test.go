@@ -132,6 +132,7 @@ var operations = []operation{
 	{call, "/search", `q=Ana@example.com`},
 	{search, "/budgets", ``},
 	{search, "/budget", `id=summer`},
+	{search, "/try-cart", `currency=BRL&each1=10`},
 	{call, "/limit", `id=once`},
 	{call, "/limits", ``},
 	{call, "/codes", `id=summer`},
