@@ -77,6 +77,11 @@ func (p Price) move(from, to Parts, pooled bool) (_ Price, left int64) {
 	case returned:
 		p.round(from, to)
 	}
+
+	hasOneRate := !pooled && to.sum() <= p.Credits
+	if hasOneRate && to[takenBack] != from[takenBack] {
+		p.roundVoid(from, to)
+	}
 	return p, money
 }
 
@@ -92,6 +97,33 @@ func (p *Price) round(from, to Parts) {
 			missing := min(p.of(to[deferred])-p.Booked[deferred], p.Booked[i])
 			p.Booked[deferred] += missing
 			p.Booked[i] -= missing
+		}
+	}
+}
+
+// roundVoid gives each place that a void or its undo has changed the price of its credits at the lot's rate. The books then
+// do not depend on the order or the number of voids: 3 spent credits for 1.00 keep 0.66 after a void of one, and 0.33 after
+// a void of two, however those came about.
+func (p *Price) roundVoid(from, to Parts) {
+	rest := takenBack // the place that has what the others leave
+	if to[takenBack] == 0 {
+		rest = earned
+	}
+	if to[rest] == 0 {
+		return
+	}
+
+	atRate := Parts{
+		deferred:   p.of(to[deferred]),
+		earned:     p.Amount - p.of(p.Credits-to[earned]),
+		writtenOff: p.of(to[writtenOff]),
+	}
+
+	for _, place := range [...]int{deferred, earned, writtenOff} {
+		if place != rest && to[place] != from[place] {
+			missing := min(atRate[place]-p.Booked[place], p.Booked[rest])
+			p.Booked[place] += missing
+			p.Booked[rest] -= missing
 		}
 	}
 }
