@@ -63,16 +63,21 @@ func (p *Purchase) TakeTerms(reported Terms, first *ledger.BudgetReceipt) *ledge
 	case first == nil:
 		p.Terms = reported
 	case first.Op != ledger.OpFund:
-		return &ledger.Rejection{
-			Code: ledger.IdempotencyConflict, Field: "payment_id", Value: p.Name,
-			Message: "is the idempotency key of a command that is no grant", Instead: "report the payment under another id",
-		}
+		return NameTaken(p.Name)
 	case !first.IsOfPayment():
 		p.adopt(reported, first)
 	}
 
 	p.Taken = append(p.Taken, make([]int64, p.Months)...)[:p.Months]
 	return nil
+}
+
+// NameTaken returns the rejection of a payment whose name is the key of another command than a wallet's grant.
+func NameTaken(name string) *ledger.Rejection {
+	return &ledger.Rejection{
+		Code: ledger.IdempotencyConflict, Field: "payment_id", Value: name,
+		Message: "is the idempotency key of a command that is no grant", Instead: "report the payment under another id",
+	}
 }
 
 // adopt takes a grant that does not name its payment as it is: that of a pack, or of an older client, also for a whole year.

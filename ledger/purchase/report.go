@@ -17,6 +17,8 @@ type Report struct {
 	Due       bool
 	Reversals []Reversal
 	By        ledger.Caller
+	// CheckWallet, if not nil, rejects a wallet that the caller may not change. The payment may lead to another than Wallet.
+	CheckWallet func(ledger.BudgetID) error
 }
 
 // Buys reports whether the report calls for a grant.

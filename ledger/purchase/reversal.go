@@ -39,8 +39,11 @@ func (p *Purchase) Add(reported []Reversal, byClient []*ledger.BudgetReceipt) *l
 		}
 	}
 
-	// A refund of 5.00 and a dispute of 3.00 arrive together. The refund voids first, whichever is listed first.
-	slices.SortStableFunc(fresh, func(a, b Reversal) int { return cmp.Compare(a.rank(), b.rank()) })
+	// A refund of 5.00 and a dispute of 3.00 arrive together. The refund voids first, whichever is listed first. A client,
+	// however, has followed the order of the list, and has sent nothing for a reversal that changed nothing in that order.
+	if cmp.Or(byClient...) == nil {
+		slices.SortStableFunc(fresh, func(a, b Reversal) int { return cmp.Compare(a.rank(), b.rank()) })
+	}
 
 	before := p.Reversals
 	p.Reversals = slices.Concat(before, fresh)

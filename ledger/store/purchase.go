@@ -26,8 +26,8 @@ type SyncedPayment struct {
 	Commands int
 }
 
-// SyncPayment runs the commands that a valid report calls for, one in each transaction. After an error, those that have run stay,
-// and any later call continues. The error is a *ledger.Rejection.
+// SyncPayment runs the commands that a valid report calls for, one in each transaction. Its wallet must exist. After an error,
+// the commands that have run stay, and any later call continues. The error is a *ledger.Rejection.
 func (s *Store) SyncPayment(ctx context.Context, report *purchase.Report) (SyncedPayment, error) {
 	wallet := &workload{at: []ledger.BucketID{{Budget: ledger.ParseBudget(report.Tenant, report.Wallet)}}}
 
@@ -105,8 +105,13 @@ func (t *paymentStep) loadPayment() error {
 	}
 
 	first := t.rows.Receipt(tenant, name).Value
-	if first == nil && !t.report.Buys() {
-		return t.followMerges()
+	if first != nil && first.Op == ledger.OpFund {
+		t.Wallet = first.Budget
+	}
+
+	buysNothing := first == nil && !t.report.Buys()
+	if err := t.followMerges(); err != nil || buysNothing {
+		return err
 	}
 
 	rows, err := t.rows.Purchases(tenant, name)
@@ -119,7 +124,6 @@ func (t *paymentStep) loadPayment() error {
 		return r
 	}
 	if first != nil {
-		t.Wallet = first.Budget
 		if err := t.loadCommands(); err != nil {
 			return err
 		}
@@ -128,7 +132,7 @@ func (t *paymentStep) loadPayment() error {
 	if r := t.Payment.Add(t.report.Reversals, t.receiptsOf(clientKeys)); r != nil {
 		return r
 	}
-	return t.followMerges()
+	return nil
 }
 
 // loadCommands reads which of the payment's commands have run. Its latest correction may have run since the row was written.
@@ -166,6 +170,12 @@ func (t *paymentStep) receiptsOf(keys []string) (receipts []*ledger.BudgetReceip
 // followMerges replaces the step's wallet with the one that has its credits now.
 func (t *paymentStep) followMerges() error {
 	for {
+		if check := t.report.CheckWallet; check != nil {
+			if err := check(t.Wallet); err != nil {
+				return err
+			}
+		}
+
 		buckets, err := t.walletBuckets()
 		if err != nil || buckets[0].MergedInto().IsZero() {
 			return err
@@ -180,8 +190,8 @@ func (t *paymentStep) walletBuckets() ([]*ledger.Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	if wallet == nil {
-		return nil, ledger.BudgetMissing(t.Wallet)
+	if wallet == nil || wallet.Kind != ledger.KindWallet { // a campaign was funded under the payment's name
+		return nil, purchase.NameTaken(purchase.NameOf(t.report.ID))
 	}
 	return t.books.BucketsFor(&ledger.Command{Op: ledger.OpFund}, wallet)
 }

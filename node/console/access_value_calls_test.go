@@ -21,6 +21,7 @@ CreditService/Grant {"wallet":"$wallet",$key,$money,"start_time":"$time"}
 CreditService/Grant {"wallet":"$wallet",$key,$money,"campaign":"$budget"}
 CreditService/VoidGrant {"wallet":"expiring",$key,"grant":"a","keep_spent":$bool}
 CreditService/VoidGrant {"wallet":"expiring",$key,"grant":"a","amount_minor":$amount,"into_debt":true}
+CreditService/SyncPayment {"wallet":"$wallet","payment_id":"$new",$money,"price_currency":"BRL","paid":true}
 CreditService/UndoVoid {"wallet":"expiring",$key,"grant":"a"}
 CreditService/UndoVoid {"wallet":"expiring",$key,"grant":"a","amount_minor":$amount}
 CreditService/UpdateGrant {"wallet":"expiring",$key,"grant":"a","expire_time":"$time"}

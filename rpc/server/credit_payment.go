@@ -7,6 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
@@ -15,7 +16,15 @@ func (s *creditService) SyncPayment(ctx context.Context, m *cofferv1.SyncPayment
 	if r != nil {
 		return nil, r
 	}
-	report.By = callerFrom(ctx).Caller
+
+	by := callerFrom(ctx)
+	report.By = by.Caller
+	report.CheckWallet = func(wallet ledger.BudgetID) error {
+		if by.key.Restricted() && !by.key.Covers(wallet) {
+			return auth.KeyDenied(by.key, "does not cover the wallet that has this payment's credits")
+		}
+		return nil
+	}
 
 	grant := report.FirstGrant()
 	if r := checkBudget(grant.Budget); r != nil {

@@ -55,6 +55,7 @@ CreditService CreateWallet service
 CreditService Grant service proposer
 CreditService VoidGrant service proposer
 CreditService UndoVoid service proposer
+CreditService SyncPayment service
 CreditService UpdateGrant service proposer
 CreditService SetPlan service proposer
 CreditService EndPlan service

@@ -262,6 +262,8 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 		out["into"] = "other"
 	case "UpdateGrant", "VoidGrant", "UndoVoid", "ExtendGiftCard":
 		out["grant"], out["never_expires"] = "Grant", true
+	case "SyncPayment":
+		out["price_currency"], out["paid"] = out["currency"], true
 	case "GetSpending":
 		out["period"], out["points"] = "60s", 2
 	case "FindReservations":

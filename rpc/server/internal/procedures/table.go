@@ -142,7 +142,7 @@ var table = map[string]Row{
 	api.CreditServiceReleaseHoldProcedure:  {Roles: service | support | gateway, Kind: Command},
 	api.CreditServiceGetJobProcedure:       {Roles: Readers | OrderStaff, Lookup: true},
 
-	api.CreditServiceSyncPaymentProcedure:     {Roles: service, Kind: Command},
+	api.CreditServiceSyncPaymentProcedure:     {Roles: service, Kind: Command, Keys: AnyKey},
 	api.CreditServiceMergeWalletsProcedure:    {Roles: service | proposer, Kind: Command},
 	api.CreditServiceTransferCreditsProcedure: {Roles: service | proposer, Kind: Command},
 	api.CreditServiceSellGiftCardProcedure:    {Roles: service, Kind: Command, Logged: true},
