@@ -235,7 +235,7 @@ func TestRestrictedKeys(t *testing.T) {
 			"approval_id": w.Refused(ledger.ApprovalRequired, closes).Approval, "freeze": object{"budget": budget, "idempotency_key": "p"},
 			"claims": []any{object{"budget": budget, "customer": "c", "idempotency_key": "k"}}, "rows": []any{object{"customer": "c"}},
 			"currency": "BRL", "amount_minor": 1, "idempotency_key": "k", "reason": "r", "count": 1, "buckets": 1, "points": 2,
-			"grant": "g", "plan": "p", "period": "60s",
+			"grant": "g", "plan": "p", "period": "60s", "payment_id": "pay", "price_currency": "BRL",
 		}
 	}
 	w.catchUp()
@@ -271,7 +271,15 @@ func TestRestrictedKeys(t *testing.T) {
 			}
 		}
 	}
+
+	// The ID of a payment leads to the wallet that has its credits, whichever the request names.
+	w.must(ops.SyncPayment(ctx, &cofferv1.SyncPaymentRequest{
+		PaymentId: "theirs", Wallet: values["acme-rival"]["wallet"].(string), AmountMinor: 5, Currency: "BRL", PriceMinor: 5, PriceCurrency: "BRL", Paid: true,
+	}))
+	refund := `{"payment_id":"theirs","wallet":%q,"currency":"BRL","price_currency":"BRL","reversals":[{"id":"r","amount_minor":5}]}`
+
 	for call, request := range map[string]string{
+		"CreditService/SyncPayment":           fmt.Sprintf(refund, values["acme"]["wallet"]),
 		"BudgetService/CreateBudget":          `{"budget":"acme/B","currency":"BRL","policy":{"reversal_sink":"SPRING"}}`,
 		"BudgetService/UpdateBudget":          `{"budget":"acme/SALE","idempotency_key":"u","limits":{}}`,
 		"CouponService/GetCode":               `{"code":"acme-rival"}`,

@@ -11124,7 +11124,7 @@ components:
           description: |-
             Divides the credits into this many monthly grants, with the remainder in the last. It requires start_time and valid_for.
 
-            Each month's credits end when the next month begins, in UTC, and those of the last month end with valid_for. Reversals take the last month first.
+            The second month's grant is named "payment-2/" and the id. Each month's credits end when the next month begins, in UTC, and those of the last month end with valid_for. Reversals take the last month first.
           type: integer
         paid:
           description: Whether the money has arrived. It stays true after a reversal.
@@ -11144,7 +11144,7 @@ components:
           type: string
         replaces:
           description: |-
-            For a renewal, the ids of the last period's payments, whose credits it ends.
+            For a renewal, the ids of the last period's payments, whose credits it ends. Only the first 16 count.
 
             A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at once.
           items:
@@ -11203,7 +11203,7 @@ components:
             - $ref: '#/components/schemas/Wallet'
           description: The wallet that has the credits, which is the successor of a merged wallet.
         warning:
-          description: Set if the request's terms differ from those that stand, or if a payment in replaces could not be ended.
+          description: Set if the request's terms differ from those that stand, or if replaces lists more than 16 payments.
           type: string
       type: object
     TimelineEvent:

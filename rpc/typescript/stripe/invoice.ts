@@ -133,7 +133,7 @@ function validityOf(invoice: Stripe.Invoice, lines: Line[]): Pick<Terms, "startT
 /** For a renewal, returns the IDs of the last period's invoices. */
 export async function readReplaced(stripe: Stripe, invoice: Stripe.Invoice): Promise<string[]> {
   const replaced = invoice.billing_reason === "subscription_cycle" ? await readEarlier(stripe, invoice) : [];
-  return replaced.map(({ id }) => id);
+  return replaced.map(({ id }) => id).reverse(); // only the first 16 end, and the oldest has most of the credits
 }
 
 /** A refused downgrade has put 4.00 on the customer's balance, and taken no credits. That money must not buy them again. */

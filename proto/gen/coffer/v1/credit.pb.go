@@ -1468,10 +1468,10 @@ type SyncPaymentRequest struct {
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	// Divides the credits into this many monthly grants, with the remainder in the last. It requires start_time and valid_for.
 	//
-	// Each month's credits end when the next month begins, in UTC, and those of the last month end with valid_for. Reversals
-	// take the last month first.
+	// The second month's grant is named "payment-2/" and the id. Each month's credits end when the next month begins, in UTC,
+	// and those of the last month end with valid_for. Reversals take the last month first.
 	Months uint32 `protobuf:"varint,13,opt,name=months,proto3" json:"months,omitempty"`
-	// For a renewal, the ids of the last period's payments, whose credits it ends.
+	// For a renewal, the ids of the last period's payments, whose credits it ends. Only the first 16 count.
 	//
 	// A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at once.
 	Replaces []string `protobuf:"bytes,14,rep,name=replaces,proto3" json:"replaces,omitempty"`
@@ -1687,7 +1687,7 @@ type SyncPaymentResponse struct {
 	Wallet *Wallet `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// True if the call has found nothing to do.
 	Replayed bool `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// Set if the request's terms differ from those that stand, or if a payment in replaces could not be ended.
+	// Set if the request's terms differ from those that stand, or if replaces lists more than 16 payments.
 	Warning string `protobuf:"bytes,3,opt,name=warning,proto3" json:"warning,omitempty"`
 	// The credits that the payment has bought, including those of later months. It is 0 until it is paid or invoiced.
 	GrantedMinor int64 `protobuf:"varint,4,opt,name=granted_minor,json=grantedMinor,proto3" json:"granted_minor,omitempty"`
@@ -6404,7 +6404,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\tvalid_for\x18\v \x01(\v2\x19.google.protobuf.DurationR\bvalidFor\x129\n" +
 	"\n" +
 	"start_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12\x1f\n" +
-	"\x06months\x18\r \x01(\rB\a\xbaH\x04*\x02\x18$R\x06months\x12-\n" +
+	"\x06months\x18\r \x01(\rB\a\xbaH\x04*\x02\x18 R\x06months\x12-\n" +
 	"\breplaces\x18\x0e \x03(\tB\x11\xbaH\x0e\x92\x01\v\x10d\"\ar\x05\x10\x01(\x80\x04R\breplaces\x122\n" +
 	"\x11carry_up_to_minor\x18\x0f \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0ecarryUpToMinor\"g\n" +
 	"\x0eCreditReversal\x12\x1a\n" +

@@ -1039,7 +1039,7 @@ class SyncPaymentResponse(TypedDict):
     wallet: NotRequired[Wallet]
     #: True if the call has found nothing to do.
     replayed: bool
-    #: Set if the request's terms differ from those that stand, or if a payment in replaces could not be ended.
+    #: Set if the request's terms differ from those that stand, or if replaces lists more than 16 payments.
     warning: str
     #: The credits that the payment has bought, including those of later months. It is 0 until it is paid or
     #: invoiced.

@@ -819,10 +819,11 @@ class CreditService(Service):
         months: Divides the credits into this many monthly grants, with the remainder in the last. It requires
         start_time and valid_for.
 
-        Each month's credits end when the next month begins, in UTC, and those of the last month end with valid_for.
-        Reversals take the last month first.
+        The second month's grant is named "payment-2/" and the id. Each month's credits end when the next month
+        begins, in UTC, and those of the last month end with valid_for. Reversals take the last month first.
 
-        replaces: For a renewal, the ids of the last period's payments, whose credits it ends.
+        replaces: For a renewal, the ids of the last period's payments, whose credits it ends. Only the first 16
+        count.
 
         A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at
         once.

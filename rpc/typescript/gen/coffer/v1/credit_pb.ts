@@ -790,15 +790,15 @@ export type SyncPaymentRequest = Message<"coffer.v1.SyncPaymentRequest"> & {
   /**
    * Divides the credits into this many monthly grants, with the remainder in the last. It requires start_time and valid_for.
    *
-   * Each month's credits end when the next month begins, in UTC, and those of the last month end with valid_for. Reversals
-   * take the last month first.
+   * The second month's grant is named "payment-2/" and the id. Each month's credits end when the next month begins, in UTC,
+   * and those of the last month end with valid_for. Reversals take the last month first.
    *
    * @generated from field: uint32 months = 13;
    */
   months: number;
 
   /**
-   * For a renewal, the ids of the last period's payments, whose credits it ends.
+   * For a renewal, the ids of the last period's payments, whose credits it ends. Only the first 16 count.
    *
    * A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at once.
    *
@@ -876,7 +876,7 @@ export type SyncPaymentResponse = Message<"coffer.v1.SyncPaymentResponse"> & {
   replayed: boolean;
 
   /**
-   * Set if the request's terms differ from those that stand, or if a payment in replaces could not be ended.
+   * Set if the request's terms differ from those that stand, or if replaces lists more than 16 payments.
    *
    * @generated from field: string warning = 3;
    */
