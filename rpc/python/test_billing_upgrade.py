@@ -102,7 +102,8 @@ class ReleasedHistories(test_billing_refunds.SubscriptionCase):
         for by_hand, balance in (1, 1450), (200, 1251), (900, 1150):
             with self.subTest(by_hand=by_hand):
                 self.open_wallet()
-                month = self.buy(1000, MONTH)
+                month = self.provider.create(1000, 2000, valid_for=MONTH)
+                self.released_sync(month)
                 self.buy(1250)
                 self.spend(100)
                 self.void_by_hand(month, amount_minor=by_hand)
