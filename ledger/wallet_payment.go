@@ -1,5 +1,7 @@
 package ledger
 
+import "time"
+
 // Package purchase derives the commands of a payment for credits. This file has what only those commands do.
 
 // Lateness says that a payment's grant arrives after a renewal has replaced it.
@@ -70,6 +72,12 @@ func (w *walletTx) carryLate(late *Lateness, key string) int64 {
 	}
 
 	staying, effects := w.endReplaced(&Renewal{Replaces: []string{key}, CarryUpTo: late.Room})
+
+	// As in their true order, the credits are older than the renewal's, so they are spent first and expire first.
+	for _, l := range staying {
+		l.Created = renewal[0].Created.Add(-time.Millisecond)
+	}
+
 	w.carryInto(renewal[0], staying, key)
 	return effects.Carried
 }

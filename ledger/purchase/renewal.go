@@ -2,12 +2,24 @@ package purchase
 
 import (
 	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
 // LastGrant returns the key of the grant that a renewal ends. Earlier months end by themselves.
 func (p *Purchase) LastGrant() string { return p.GrantKey(max(0, p.Months-1)) }
+
+// Running returns the names of those payments whose last month has not started. The customer has paid for the months to come,
+// so a renewal leaves them alone, and only a refund takes them.
+func Running(replaced []*Purchase, now time.Time) (names []string) {
+	for _, p := range replaced {
+		if p.Months > 1 && p.startOf(p.Months-1).After(now) {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
 
 func (p *Purchase) renewalOf(replaced []*Purchase) *ledger.Renewal {
 	r := &ledger.Renewal{CarryUpTo: p.CarryUpTo}

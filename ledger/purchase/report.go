@@ -34,7 +34,9 @@ func (r *Report) FirstGrant() ledger.Command {
 func (r *Report) Validate() *ledger.Rejection {
 	switch {
 	case r.Tax > r.Price:
-		return ledger.Invalid("tax_minor", fmt.Sprint(r.Tax), fmt.Sprintf("0 to %d", r.Price), "exceeds the price, which includes it")
+		tooHigh := ledger.Invalid("tax_minor", fmt.Sprint(r.Tax), fmt.Sprintf("0 to %d", r.Price), "exceeds the price, which includes it")
+		tooHigh.Currency = r.Currency
+		return tooHigh
 	case r.ValidFor < 0 || r.ValidFor > ledger.MaxGrantLife:
 		return ledger.Invalid("valid_for", r.ValidFor.String(), "up to "+ledger.MaxGrantLife.String(), "is out of range")
 	case slices.Contains(r.Replaces, NameOf(r.ID)):

@@ -22,6 +22,8 @@ type SyncedPayment struct {
 	Payment *purchase.Purchase
 	// Wallet has the payment's credits, or would get them.
 	Wallet ledger.BudgetID
+	// Running names the replaced payments whose last month has not started, so that the call's renewal has left them alone.
+	Running []string
 	// Commands counts the grants, voids and undos that the call has run.
 	Commands int
 }
@@ -31,6 +33,7 @@ type SyncedPayment struct {
 func (s *Store) SyncPayment(ctx context.Context, report *purchase.Report) (SyncedPayment, error) {
 	wallet := &workload{at: []ledger.BucketID{{Budget: ledger.ParseBudget(report.Tenant, report.Wallet)}}}
 
+	var running []string
 	for commands := range maxPaymentSteps + 1 {
 		var step *paymentStep
 		err := s.transact(ctx, wallet, func(tx kv.Tx, _ kv.Attempt) error {
@@ -45,8 +48,10 @@ func (s *Store) SyncPayment(ctx context.Context, report *purchase.Report) (Synce
 			return SyncedPayment{}, step.waiting
 		case step.isLast:
 			step.Commands += commands
+			step.Running = append(running, step.Running...)
 			return step.SyncedPayment, nil
 		}
+		running = append(running, step.Running...)
 	}
 	return SyncedPayment{}, &ledger.Rejection{Code: ledger.Internal, Message: "the corrections of " + purchase.NameOf(report.ID) + " do not come to an end"}
 }
@@ -108,9 +113,7 @@ func (t *paymentStep) loadPayment() error {
 	if first != nil && first.Op == ledger.OpFund {
 		t.Wallet = first.Budget
 	}
-
-	buysNothing := first == nil && !t.report.Buys()
-	if err := t.followMerges(); err != nil || buysNothing {
+	if err := t.followMerges(); err != nil {
 		return err
 	}
 
@@ -119,25 +122,31 @@ func (t *paymentStep) loadPayment() error {
 		return err
 	}
 
-	t.Payment = rows[0]
-	if r := t.Payment.TakeTerms(t.report.Terms, first); r != nil {
-		return r
-	}
-	if first != nil {
-		if err := t.loadCommands(); err != nil {
+	// A payment that has bought nothing yet keeps only its reversals.
+	if first != nil || t.report.Buys() {
+		t.Payment = rows[0]
+		if err := t.loadCommands(first); err != nil {
 			return err
 		}
 	}
 
-	if r := t.Payment.Add(t.report.Reversals, t.receiptsOf(clientKeys)); r != nil {
+	if r := rows[0].Add(t.report.Reversals, t.receiptsOf(clientKeys)); r != nil {
 		return r
 	}
 	return nil
 }
 
-// loadCommands reads which of the payment's commands have run. Its latest correction may have run since the row was written.
-func (t *paymentStep) loadCommands() error {
+// loadCommands settles the payment's terms, and reads which of its commands have run. Its latest correction may have run since
+// the row was written. first is the receipt under its name, or nil.
+func (t *paymentStep) loadCommands(first *ledger.BudgetReceipt) error {
 	p := t.Payment
+	if r := p.TakeTerms(t.report.Terms, first); r != nil {
+		return r
+	}
+	if first == nil {
+		return nil
+	}
+
 	keys := []string{p.CorrectionKey()}
 	for month := range p.Months {
 		keys = append(keys, p.GrantKey(month))
@@ -213,9 +222,8 @@ func (t *paymentStep) nextGrant() (*ledger.Command, error) {
 	p, month := t.Payment, len(t.grants)
 	t.isLast = month == p.Months-1 && len(p.Reversals) == 0
 
-	replaced, err := t.rows.Purchases(p.Tenant, p.Replaces...)
-	if err != nil {
-		return nil, err
+	if month > 0 {
+		return new(p.Grant(month, t.Wallet, nil)), nil
 	}
 
 	// A year is granted whole or not at all, as far as that can be foreseen.
@@ -223,9 +231,15 @@ func (t *paymentStep) nextGrant() (*ledger.Command, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r := p.CheckRoom(len(buckets[0].Plans()), t.now); month == 0 && r != nil {
+	if r := p.CheckRoom(len(buckets[0].Plans()), t.now); r != nil {
 		return nil, r
 	}
+
+	replaced, err := t.rows.Purchases(p.Tenant, p.Replaces...)
+	if err != nil {
+		return nil, err
+	}
+	t.Running = purchase.Running(replaced, t.now)
 	return new(p.Grant(month, t.Wallet, replaced)), nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -47,7 +48,7 @@ func (s *creditService) SyncPayment(ctx context.Context, m *cofferv1.SyncPayment
 	res := &cofferv1.SyncPaymentResponse{Replayed: synced.Commands == 0}
 	if p := synced.Payment; p != nil {
 		res.GrantedMinor, res.ReversedMinor = p.Credits, p.Reversed()
-		res.Warning = cmp.Or(report.Warning(p, synced.Wallet), tooManyReplaced(m))
+		res.Warning = cmp.Or(report.Warning(p, synced.Wallet), tooManyReplaced(m), stillRunning(synced.Running))
 	}
 
 	res.Wallet, err = s.walletAfter(ctx, synced.Wallet)
@@ -62,4 +63,11 @@ func tooManyReplaced(m *cofferv1.SyncPaymentRequest) string {
 		return ""
 	}
 	return fmt.Sprintf("the payment ends only the first %d that it replaces; the others last until they expire", ledger.MaxReplaced)
+}
+
+func stillRunning(payments []string) string {
+	if len(payments) == 0 {
+		return ""
+	}
+	return "replaces leaves " + strings.Join(payments, ", ") + " alone, because its last month has not started; refund its remaining months to end them"
 }

@@ -21,12 +21,21 @@ func (l Lines) TaxOf(kept *basket.Line) int64 {
 
 // Goods returns what the customer has given for the goods that they keep, in money and from wallets. Tax, shipping and
 // bought gift cards are no goods. A coat of 120 with a discount of 18 and a tax of 10.20 counts 102.
+//
+// Goodwill gives tax back too. Goodwill of 60 on a line of 100 with a tax of 20 leaves goods of 50.
 func (l Lines) Goods() (sum int64) {
-	t := l.Table()
+	t, listed := l.Table(), l.listed()
 	for i := range t.Lines {
-		if line := &t.Lines[i]; !line.Shipping && !line.GiftCard {
-			sum += max(0, t.PaidFor(line)-l.TaxOf(line)) // goodwill may have left less than the tax
+		line := &t.Lines[i]
+		if line.Shipping || line.GiftCard {
+			continue
 		}
+
+		paid, tax := t.PaidFor(line), l.TaxOf(line)
+		if before := listed.Line(line.ID); before != nil && listed.PaidFor(before) > paid {
+			tax = ledger.Apportion(tax, []int64{paid, listed.PaidFor(before) - paid})[0]
+		}
+		sum += max(0, paid-tax)
 	}
 	return sum
 }

@@ -11146,7 +11146,7 @@ components:
           description: |-
             For a renewal, the ids of the last period's payments, whose credits it ends. Only the first 16 count.
 
-            A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at once.
+            A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at once. A payment for several months ends only in its last month; before that, refund what is left of it.
           items:
             type: string
           type: array
@@ -11203,7 +11203,7 @@ components:
             - $ref: '#/components/schemas/Wallet'
           description: The wallet that has the credits, which is the successor of a merged wallet.
         warning:
-          description: Set if the request's terms differ from those that stand, or if replaces lists more than 16 payments.
+          description: Set if the request's terms differ from those that stand, or if replaces lists more than 16 payments or a year that is still running.
           type: string
       type: object
     TimelineEvent:

@@ -4,6 +4,10 @@
  * It keeps no state, so webhooks may repeat, overlap and come in any order. It requires Stripe's API version 2025-12-15 or
  * later. It is tested against a stand-in, and has not run against Stripe itself.
  *
+ * Setup: Coffer's client needs a token with the role service.
+ *
+ *     const credits = new StripeCredits(coffer, new Stripe(secretKey), { webhookSecret, unit: "CREDIT", cutOver, walletOf });
+ *
  * Events: send it invoice.finalized, invoice.paid, invoice.voided and invoice.marked_uncollectible, and all events of credit
  * notes, refunds and disputes.
  *
@@ -41,7 +45,10 @@ export interface Platform {
   webhookSecret: string;
   /** The unit of your wallets, such as "CREDIT". */
   unit: string;
-  /** Invoices that bought their credits before this time are left alone, and so are their refunds. Never change it. */
+  /**
+   * Invoices that bought their credits before this time are left alone, and so are their refunds. Never change it. If you
+   * have imported no balances, pass `new Date(0)`.
+   */
   cutOver: Date;
   /** Returns the wallet of a Stripe customer. The wallet must exist. */
   walletOf(customerId: string): Promise<string>;

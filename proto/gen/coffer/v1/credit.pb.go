@@ -1473,7 +1473,8 @@ type SyncPaymentRequest struct {
 	Months uint32 `protobuf:"varint,13,opt,name=months,proto3" json:"months,omitempty"`
 	// For a renewal, the ids of the last period's payments, whose credits it ends. Only the first 16 count.
 	//
-	// A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at once.
+	// A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at once. A
+	// payment for several months ends only in its last month; before that, refund what is left of it.
 	Replaces []string `protobuf:"bytes,14,rep,name=replaces,proto3" json:"replaces,omitempty"`
 	// The most unspent credits of the replaced payments that carry over.
 	CarryUpToMinor int64 `protobuf:"varint,15,opt,name=carry_up_to_minor,json=carryUpToMinor,proto3" json:"carry_up_to_minor,omitempty"`
@@ -1687,7 +1688,8 @@ type SyncPaymentResponse struct {
 	Wallet *Wallet `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// True if the call has found nothing to do.
 	Replayed bool `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// Set if the request's terms differ from those that stand, or if replaces lists more than 16 payments.
+	// Set if the request's terms differ from those that stand, or if replaces lists more than 16 payments or
+	// a year that is still running.
 	Warning string `protobuf:"bytes,3,opt,name=warning,proto3" json:"warning,omitempty"`
 	// The credits that the payment has bought, including those of later months. It is 0 until it is paid or invoiced.
 	GrantedMinor int64 `protobuf:"varint,4,opt,name=granted_minor,json=grantedMinor,proto3" json:"granted_minor,omitempty"`

@@ -634,7 +634,7 @@ class CreditService(AsyncService):
         count.
 
         A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at
-        once.
+        once. A payment for several months ends only in its last month; before that, refund what is left of it.
 
         carry_up_to_minor: The most unspent credits of the replaced payments that carry over.
         """

@@ -1039,7 +1039,8 @@ class SyncPaymentResponse(TypedDict):
     wallet: NotRequired[Wallet]
     #: True if the call has found nothing to do.
     replayed: bool
-    #: Set if the request's terms differ from those that stand, or if replaces lists more than 16 payments.
+    #: Set if the request's terms differ from those that stand, or if replaces lists more than 16 payments or a year
+    #: that is still running.
     warning: str
     #: The credits that the payment has bought, including those of later months. It is 0 until it is paid or
     #: invoiced.

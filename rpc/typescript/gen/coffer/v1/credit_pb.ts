@@ -800,7 +800,8 @@ export type SyncPaymentRequest = Message<"coffer.v1.SyncPaymentRequest"> & {
   /**
    * For a renewal, the ids of the last period's payments, whose credits it ends. Only the first 16 count.
    *
-   * A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at once.
+   * A payment that Coffer does not know yet is marked as replaced. If it arrives later, it is sold and ends at once. A
+   * payment for several months ends only in its last month; before that, refund what is left of it.
    *
    * @generated from field: repeated string replaces = 14;
    */
@@ -876,7 +877,8 @@ export type SyncPaymentResponse = Message<"coffer.v1.SyncPaymentResponse"> & {
   replayed: boolean;
 
   /**
-   * Set if the request's terms differ from those that stand, or if replaces lists more than 16 payments.
+   * Set if the request's terms differ from those that stand, or if replaces lists more than 16 payments or
+   * a year that is still running.
    *
    * @generated from field: string warning = 3;
    */
