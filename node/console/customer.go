@@ -55,6 +55,23 @@ func (d *customerData) IsGoodwill(wallet string) bool { return slices.Contains(d
 // IsReplaced reports whether a wallet is a gift card that is no longer the customer's.
 func (d *customerData) IsReplaced(wallet string) bool { return slices.Contains(d.replaced, wallet) }
 
+// Emails returns the addresses of the customer's latest paid orders.
+func (d *customerData) Emails() (emails []string) {
+	for _, o := range d.Paid {
+		if email := o.GetEmail(); email != "" && !slices.Contains(emails, email) {
+			emails = append(emails, email)
+		}
+	}
+	return emails
+}
+
+// OpenCoupons returns the personal codes that a cart could use now. Gift cards are among the wallets.
+func (d *customerData) OpenCoupons() []*cofferv1.Coupon {
+	return slices.DeleteFunc(slices.Clone(d.Coupons), func(c *cofferv1.Coupon) bool {
+		return c.GetAvailability() != cofferv1.Availability_AVAILABILITY_OPEN || c.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD
+	})
+}
+
 // allowance is a limit together with one customer's usage of it.
 type allowance struct {
 	*cofferv1.Limit

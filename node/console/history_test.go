@@ -182,10 +182,11 @@ func TestThiefLearnsNothingOfTheReplacement(t *testing.T) {
 	for _, path := range []string{"customer?id=thief", "order?id=stolen", "orders?with=customer%3Dthief"} {
 		p := d.b.open(path)
 		p.has(t, "ift card …K7PA")
-		p.omits(t, "B6TD", "<h2>Wallets")
+		p.omits(t, "B6TD")
 	}
 	d.b.open("order?id=again").omits(t, "B6TD")
-	d.b.open("customer?id=owner").part("<h2>Wallets", "</table>").has(t, "Gift card …B6TD")
+	d.b.open("customer?id=thief").part("<h2>Can spend", "</ul>").omits(t, "Gift card")
+	d.b.open("customer?id=owner").part("<h2>Can spend", "</ul>").has(t, "Gift card …B6TD")
 
 	for _, dataset := range []string{"balances", "statements", "spending", "revenue-details", "revenue-by-wallet"} {
 		d.b.open("download?dataset="+dataset+"&to="+beforeReplacement).has(t, "Gift card …K7PA")
