@@ -75,6 +75,16 @@ func (o *Order) SoldWithoutBenefit() bool {
 	return !o.Paid.IsZero() && !slices.ContainsFunc(o.benefits(), mayBeSpentAtOnce)
 }
 
+// HasCampaign reports whether the order has spent a benefit of a campaign. The stub of an archived benefit does not tell a
+// campaign from a wallet, and counts.
+func (o *Order) HasCampaign() bool {
+	isOfCampaign := func(a ledger.Attempt) bool { return revision.IsPaid(&a) && a.Charge == nil }
+
+	return slices.ContainsFunc(o.benefits(), func(res *ledger.Reservation) bool {
+		return isArchived(res) || slices.ContainsFunc(res.Attempts, isOfCampaign)
+	})
+}
+
 // Sale returns the order's account. It is nil if the order has no total, or if a benefit that it has bought is only a stub.
 func (o *Order) Sale() *Sale {
 	s := o.standing()

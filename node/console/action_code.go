@@ -186,7 +186,7 @@ func (v *visit) confirmChangeBatch() (*confirmation, error) {
 		return field{Name: name, Label: label, Options: []string{labels[false], labels[true]}, Value: labels[value]}
 	}
 	return &confirmation{
-		Title: "Change batch " + b.GetBatchId(), Area: "Campaigns", Button: "Change", Back: v.To("budget", "id", b.GetBudget()),
+		Title: "Change batch " + batchRow{CodeBatch: b}.Name(), Area: "Campaigns", Button: "Change", Back: v.To("budget", "id", b.GetBudget()),
 		Text: "Paused codes are refused. Exclude printed codes from claims, so that they are not also handed out online.",
 		Fields: v.withShownValues([]field{
 			choice("state", "State", pauseLabels, b.GetPaused()),

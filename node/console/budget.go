@@ -31,39 +31,6 @@ func newListPage[T any](v *visit, rows []T, next string) listPage[T] {
 	return l
 }
 
-// campaignList is a page of campaigns, with what each has sold since its start.
-type campaignList struct {
-	listPage[budgetRow]
-	Sales campaignSales
-}
-
-func showCampaigns(v *visit) (*page, error) {
-	res, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: pageSize, PageToken: v.arg("page")})
-	if err != nil {
-		return nil, err
-	}
-	rows := make([]budgetRow, len(res.GetBudgets()))
-	names := make([]string, len(rows))
-	for i, b := range res.GetBudgets() {
-		rows[i], names[i] = budgetRowOf(b), b.GetBudget()
-	}
-
-	d := campaignList{listPage: newListPage(v, rows, res.GetNextPageToken())}
-	if len(names) > 0 {
-		d.Sales = readSales(v, &cofferv1.GetSalesRequest{Budgets: names}, 1)
-	}
-	return &page{Title: "Campaigns", Area: "Campaigns", Name: "budgets", Data: d, CLI: budgetListCLI(rows)}, nil
-}
-
-// budgetListCLI returns the command that lists budgets, or "" if the tenant has none. In that case the page links to
-// the form for a new campaign instead.
-func budgetListCLI(rows []budgetRow) string {
-	if len(rows) == 0 {
-		return ""
-	}
-	return "coffer campaign list"
-}
-
 // periods lists the selectable time ranges of a budget's chart. Key is the value of the URL parameter "over", and Name
 // is the label.
 var periods = []struct {

@@ -115,7 +115,7 @@ func TestManageCampaign(t *testing.T) {
 	wantReason(t, ledger.InsufficientBudget, redeem(ctx, shop, "o-8", "c-8", "RADIO"))
 	w.catchUp()
 	p := b.open("budget?id=SALE")
-	p.has(t, "<dt>Redemptions</dt><dd>5<", "<dt>Refusals</dt><dd>3<", "Not enough funds", `href="limit?id=daily">daily<`)
+	p.has(t, "<dt>Redemptions</dt><dd>5<", `<dt>Refusals</dt><dd><a href="#refusals">3<`, "Not enough funds", `href="limit?id=daily">daily<`)
 	if strings.Index(p.body, ">SAVE20<") > strings.Index(p.body, ">RADIO<") {
 		t.Error("the most used code is not first")
 	}

@@ -148,7 +148,7 @@ func TestCreditNeverLandsOnAnotherPersonsCard(t *testing.T) {
 	form := d.b.open("goodwill?id=17")
 	d.b.preview(form, byID...).has(t, refusal)
 	d.b.send("goodwill", append(byID, "id", "17", "form", d.b.open("zone").field("form"))...).has(t, refusal)
-	d.b.open("customer?id=17").omits(t, "<h2>Wallets")
+	d.b.open("customer?id=17").omits(t, "<h2>Can spend")
 
 	// Checkout finds a wallet with a random name.
 	preview := d.b.preview(form, "amount", "10", "currency", "BRL", "reason", "late")

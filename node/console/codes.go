@@ -179,7 +179,7 @@ func (v *visit) confirmAddCodes() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	form.Button, form.Text, form.Fields = "Add codes", "The codes draw on the campaign's budget, and its limits and dates apply to them.", codeFields()
+	form.Button, form.Text, form.Fields = "Add codes", "The codes draw on the campaign's budget, and its limits and dates apply to them.", append(codeFields(), batchNameField())
 	return form, v.askDiscountOfNewCodes(form, budget)
 }
 
@@ -247,7 +247,7 @@ func (v *visit) addCodes() (string, error) {
 	if err := c.Check(v.ctx, v.launchAPI(), v.arg("id"), v.now); err != nil {
 		return "", err
 	}
-	err = c.Create(v.ctx, v.launchAPI(), v.arg("id"), "console-"+v.key)
+	err = c.Create(v.ctx, v.launchAPI(), v.arg("id"), v.newBatchID())
 	return v.successURL(err, "budget", "id", v.arg("id"), "unpriced", unpriced(c.Payload, b))
 }
 

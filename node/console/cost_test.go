@@ -55,7 +55,7 @@ func campaignPageCosts(t *testing.T, campaigns int, allSell bool, age time.Durat
 		"budgets":          {">20.00 <"},
 		"budget?id=C00007": {figure("Orders", "1<"), figure("Gross sales", "20.00"), figure("Cost", "1.00")},
 	} {
-		b.open(path).has(t, figures...) // this also fills what a node remembers
+		b.open(path).figures().has(t, figures...) // this also fills what a node remembers
 
 		before := counter.Counts()
 		b.open(path)

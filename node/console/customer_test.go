@@ -66,7 +66,7 @@ func TestRefusedCartAndNewCode(t *testing.T) {
 	wantReason(t, ledger.CodeRefused, redeem(t.Context(), shop, "o-3", "c-2", "SAVE20"))
 	w.catchUp()
 	b.open("customer?id=c-1").has(t, ">o-2<", "has used 1 of 1 allowed by limit SALE-per-customer")
-	b.open("budget?id=SALE").has(t, "<dt>Refusals</dt><dd>2<", "Code revoked")
+	b.open("budget?id=SALE").has(t, `<dt>Refusals</dt><dd><a href="#refusals">2<`, "Code revoked")
 	b.open("customer?id=c-2").has(t, "Code revoked", `href="issue-code?customer=c-2&id=SALE"`)
 	b.fill(b.open("issue-code?customer=c-2&id=SALE")).has(t, "The code was issued.")
 	held, err := shop.ListCustomerCodes(t.Context(), &cofferv1.ListCustomerCodesRequest{Customer: "c-2"})

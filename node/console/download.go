@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"mime"
 	"net/http"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
@@ -187,7 +190,28 @@ func (v *visit) sendExport(file *attachment) error {
 	}
 }
 
-// fileName returns the name of a list's file.
+// unsafeInName matches what a file's name should not have.
+var unsafeInName = regexp.MustCompile(`[^\pL\pN.]+`)
+
+// fileName returns the name of a list's file: what it lists, of what, and for which days. It never names a customer.
 func (v *visit) fileName(list string) string {
-	return list + "-" + v.now.In(v.zone).Format(time.DateOnly) + ".csv"
+	parts := []string{list}
+	switch list {
+	case "budgets":
+		parts = []string{"campaigns", v.arg("name")}
+	case "totals":
+		parts = []string{"totals", v.Label(v.arg("id")), "by", v.argOr("total_by", ledger.ModelAttribute)}
+	case "batch":
+		parts = []string{"codes", v.arg("id"), batchName(v.arg("batch"))}
+	case "payments":
+		parts = append(parts, v.arg("order"))
+	}
+
+	parts = append(parts, v.arg("state"))
+	if from := v.arg("from"); from != "" {
+		parts = append(parts, from, "to")
+	}
+	parts = append(parts, v.argOr("to", v.Today()))
+
+	return unsafeInName.ReplaceAllString(strings.Join(parts, "-"), "-") + ".csv"
 }

@@ -42,7 +42,7 @@ func TestDownloadOneBatch(t *testing.T) {
 		s.must(s.api.GenerateCodes(t.Context(), &cofferv1.GenerateCodesRequest{Budget: "AUTUMN", BatchId: batch, Count: n, Pattern: "ZZ-####-####"}))
 	}
 
-	const link = "download?batch=mail&list=batch"
+	const link = "download?batch=mail&id=AUTUMN&list=batch"
 	b.open(link).has(t, "still getting its codes")
 	for range 4 {
 		s.must(s.Coupons.Advance(t.Context(), tenant, 100))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 	"github.com/coffer-ledger/coffer/rpc/files/tabular"
 )
 
@@ -21,6 +22,8 @@ func (v *visit) sendList(f *attachment) error {
 	switch list {
 	case "budgets":
 		return writeList(f, v.budgetRecords)
+	case "orders":
+		return writeList(f, v.orderRecords)
 	case "wallets":
 		return writeList(f, v.walletRecords)
 	case "totals":
@@ -86,15 +89,63 @@ type budgetRecord struct {
 	Start     int64  `parquet:"start_time,optional,timestamp(millisecond)"`
 	End       int64  `parquet:"end_time,optional,timestamp(millisecond)"`
 	Unspent   int64  `parquet:"unspent_minor"`
+	Discount  string `parquet:"discount"`
+	// Orders and Sales are those in the campaign's currency. They are nil if the sales are not shown.
+	Orders *int64 `parquet:"orders"`
+	Sales  *int64 `parquet:"gross_sales_minor"`
 }
 
 func (v *visit) budgetRecords(token string) (rows []budgetRecord, next string, err error) {
-	res, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: downloadPageSize, PageToken: token})
-	for _, b := range res.GetBudgets() {
+	campaigns, next, err := v.readCampaigns(&campaignList{}, downloadPageSize, token)
+	sales := v.lifetimeSales(campaigns)
+
+	for _, b := range campaigns {
 		sums, funds := b.GetBalances(), fundsOf(b)
-		rows = append(rows, budgetRecord{
+		row := budgetRecord{
 			b.GetBudget(), b.GetDisplayName(), budgetState(b), b.GetCurrency(), decimals(b.GetCurrency()),
 			sums.GetFundedMinor(), netSpent(sums), funds.Held, funds.Available, millis(b.GetStartTime()), millis(b.GetEndTime()), funds.Unspent,
+			discount.Describe(b.GetDiscount(), b.GetCurrency()), nil, nil,
+		}
+
+		if sales.Shown {
+			var total sold
+			for _, r := range sales.Of(b.GetBudget(), sales.GetLifetime()) {
+				if r.GetCurrency() == b.GetCurrency() {
+					total.add(r, false)
+				}
+			}
+			row.Orders, row.Sales = &total.Orders, &total.Sales
+		}
+		rows = append(rows, row)
+	}
+	return rows, next, err
+}
+
+type orderRecord struct {
+	Order     string `parquet:"order_id"`
+	Customer  string `parquet:"customer"`
+	Email     string `parquet:"email"`
+	Currency  string `parquet:"currency"`
+	Decimals  int32  `parquet:"decimals"`
+	Total     int64  `parquet:"total_minor"`
+	Discounts int64  `parquet:"discounts_minor"`
+	Owed      int64  `parquet:"owed_minor"`
+	ToCollect int64  `parquet:"to_collect_minor"`
+	State     string `parquet:"state"`
+	Placed    int64  `parquet:"placed_time,timestamp(millisecond)"`
+}
+
+func (v *visit) orderRecords(token string) (rows []orderRecord, next string, _ error) {
+	res, err := v.reservations.ListOrders(v.ctx, v.ordersRequest(downloadPageSize, token))
+	if err != nil {
+		return nil, "", err
+	}
+
+	orders, err := v.paidOrderRows(res)
+	for _, o := range orders {
+		rows = append(rows, orderRecord{
+			o.GetOrderId(), o.GetCustomer(), o.GetEmail(), o.GetCurrency(), decimals(o.GetCurrency()),
+			o.GetTotalMinor(), o.GetDiscountsMinor(), o.GetOwedMinor(), o.GetToCollectMinor(), o.State, millis(o.GetPayTime()),
 		})
 	}
 	return rows, res.GetNextPageToken(), err

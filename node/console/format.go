@@ -23,6 +23,7 @@ import (
 // templateFuncs holds the formatting functions for templates.
 var templateFuncs = template.FuncMap{
 	"amount":        money.Major,
+	"total":         func(figure any, to string) linkedTotal { return linkedTotal{figure, to} },
 	"money":         money.Text,
 	"case":          caseLabel,
 	"subject":       caseSubject,
@@ -283,4 +284,10 @@ func formatPayload(b []byte) string {
 		return strings.ToValidUTF8(string(b[:maxPayloadBytes]), "") + fmt.Sprintf("\n… %d bytes more", len(b)-maxPayloadBytes)
 	}
 	return string(b)
+}
+
+// linkedTotal is a figure with the URL of its rows, which may be empty.
+type linkedTotal struct {
+	Figure any
+	To     string
 }

@@ -131,3 +131,11 @@ func reservationState(word string) cofferv1.ReservationState {
 	}
 	return 0
 }
+
+// OrdersOf returns the URL of the orders of a campaign or wallet, in any state or in one. It is "" if the user may not list them.
+func (v *visit) OrdersOf(budget, state string) string {
+	if !v.CanSee("orders") {
+		return ""
+	}
+	return v.To("orders", "budget", budget, "state", state)
+}

@@ -9,11 +9,18 @@ import (
 // benefitFilters lists the parameters that select the list of benefits.
 var benefitFilters = []string{"budget", "with", "state", "age"}
 
+// The values of the parameters "only" and "sort".
+const (
+	withCampaign = "campaigns"
+	oldestFirst  = "oldest"
+)
+
 // orderList lists the paid orders.
 type orderList struct {
-	Customer, From, To string
-	Paid               []paidOrderRow
-	Next               string
+	Customer, From, To        string
+	WithCampaign, OldestFirst bool
+	Paid                      []paidOrderRow
+	Next                      string
 }
 
 func showOrderList(v *visit) (*page, error) {
@@ -23,9 +30,10 @@ func showOrderList(v *visit) (*page, error) {
 	}
 
 	d := &orderList{Customer: v.arg("customer"), From: v.arg("from"), To: v.arg("to")}
-	res, err := v.reservations.ListOrders(v.ctx, &cofferv1.ListOrdersRequest{
-		Customer: d.Customer, PeriodStart: d.From, PeriodEnd: d.To, TimeZone: v.Zone(), PageSize: pageSize, PageToken: v.arg("page"),
-	})
+	req := v.ordersRequest(pageSize, v.arg("page"))
+	d.WithCampaign, d.OldestFirst = req.GetWithCampaign(), req.GetOldestFirst()
+
+	res, err := v.reservations.ListOrders(v.ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -39,6 +47,14 @@ func showOrderList(v *visit) (*page, error) {
 	d.Paid, err = v.paidOrderRows(res)
 	d.Next = newListPage(v, res.GetOrders(), res.GetNextPageToken()).Next
 	return &page{Title: "Orders", Area: "Orders", Name: "paid-orders", Data: d, CLI: "coffer order list"}, err
+}
+
+// ordersRequest returns the request for a page of the orders that the page's filter selects.
+func (v *visit) ordersRequest(size uint32, token string) *cofferv1.ListOrdersRequest {
+	return &cofferv1.ListOrdersRequest{
+		Customer: v.arg("customer"), PeriodStart: v.arg("from"), PeriodEnd: v.arg("to"), TimeZone: v.Zone(),
+		WithCampaign: v.arg("only") == withCampaign, OldestFirst: v.arg("sort") == oldestFirst, PageSize: size, PageToken: token,
+	}
 }
 
 // paidOrderRow is an order in a list, with the state that its own page shows.

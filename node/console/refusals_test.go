@@ -131,5 +131,5 @@ func TestOrderPageSaysWhyACodeWasRefused(t *testing.T) {
 	}
 
 	b.open("customer?id=c-1").has(t, "Cart below the minimum", why, "order?id=o")
-	b.open("budget?id=TEN").has(t, "Cart below the minimum", "<dt>Refusals</dt><dd>3</dd>")
+	b.open("budget?id=TEN").has(t, "Cart below the minimum", `<dt>Refusals</dt><dd><a href="#refusals">3<`)
 }

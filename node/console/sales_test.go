@@ -53,21 +53,21 @@ func TestMarketingSeesSales(t *testing.T) {
 	o := newSalesOffice(t)
 	b := o.browserOf(t, "marketing")
 
-	b.open("budget?id=SPRING").has(t, figure("Orders", "2<"), figure("Gross sales", "150.01"), figure("Average order", "75.01"),
+	b.open("budget?id=SPRING").figures().has(t, figure("Orders", "2<"), figure("Gross sales", "150.01"), figure("Average order", "75.01"),
 		figure("Cost", "20.00"), "10% off", ": 100.00 BRL</title>", ": 50.01 BRL</title>")
 	b.open("budgets").has(t, ">150.01 <", ">50.01 <")
-	b.open("").has(t, figure("Orders today", "1<"), figure("Gross sales today", "50.01"), figure("Cost today", "15.00"),
+	b.open("").figures().has(t, figure("Orders today", "1<"), figure("Gross sales today", "50.01"), figure("Cost today", "15.00"),
 		figure("Orders in 30 days", "2<"), figure("Gross sales in 30 days", "150.01"), figure("Cost in 30 days", "25.00"), ": 50.01 BRL</title>")
 
 	// In São Paulo, all orders are of today.
 	b.fill(b.open("zone"), "zone", "America/Sao_Paulo")
-	b.open("").has(t, figure("Orders today", "2<"))
+	b.open("").figures().has(t, figure("Orders today", "2<"))
 	b.open("budget?id=SPRING").has(t, ": 150.01 BRL</title>")
 
 	o.Clock.Advance(30 * 24 * time.Hour)
 	b = o.browserOf(t, "marketing")
 	b.open("").has(t, "No campaign has sold anything")
-	b.open("budget?id=SPRING").has(t, figure("Gross sales", "150.01"), "No sales are recorded in this period")
+	b.open("budget?id=SPRING").figures().has(t, figure("Gross sales", "150.01"), "No sales are recorded in this period")
 	b.open("budget?id=SPRING&days=365").has(t, ": 100.00 BRL</title>")
 }
 

@@ -2,7 +2,9 @@ package console
 
 import (
 	"cmp"
+	"maps"
 	"net/url"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -11,8 +13,12 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// statementRows is the number of rows on a page of a wallet's statement.
-const statementRows = 15
+const (
+	// statementRows is the number of rows on a page of a wallet's statement.
+	statementRows = 15
+	// maxTotalTabs is the number of attributes that get a tab. The filter offers all.
+	maxTotalTabs = 5
+)
 
 // The values of the parameter "rows". Without it, each charge has one row, except on a gift card.
 const (
@@ -31,6 +37,10 @@ type walletStatement struct {
 	Views []link
 	// TotalBy is the attribute by which the statement is totalled, if any.
 	TotalBy string
+	// Attributes names those that the wallet's latest charges have.
+	Attributes []string
+	// TotalsHaveRows is set if the list of orders can show the charges of a total.
+	TotalsHaveRows bool
 	// Where is the filter of those totals, as in member=ann, if any.
 	Where string
 	// HasTokens is set if any of those totals has tokens, and HasCosts if any has a provider's cost.
@@ -53,8 +63,8 @@ func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStat
 	if v.Card(period.GetWallet()) != nil {
 		// By charge, a purchase of 50.00 and a later refund of 30.00 would read as a purchase of 20.00.
 		s.View = cmp.Or(s.View, allEntries)
-	} else {
-		s.Views = v.statementTabs(s)
+	} else if err := v.addStatementTabs(&s, period.GetWallet()); err != nil {
+		return s, err
 	}
 
 	req.IncludeArchive = new(s.View != storedEntries)
@@ -95,15 +105,39 @@ func (v *visit) totalsArgs() (totalBy string, where map[string]string) {
 	return v.argOr("total_by", ledger.ModelAttribute), map[string]string{strings.TrimSpace(name): strings.TrimSpace(value)}
 }
 
-func (v *visit) statementTabs(s walletStatement) []link {
-	tabs := []link{
+// addStatementTabs offers the views of a statement, with totals for the attributes of the wallet's latest charges.
+func (v *visit) addStatementTabs(s *walletStatement, wallet string) error {
+	s.Views = []link{
 		{v.statementView(""), "charges and grants", s.View == "" && s.TotalBy == ""},
 		{v.statementView(allEntries), "every entry", s.View == allEntries && s.TotalBy == ""},
 	}
 	if v.Restricted() {
-		return tabs
+		return nil
 	}
-	return append(tabs, link{v.statementURL("total_by", ledger.ModelAttribute), "by model", s.TotalBy == ledger.ModelAttribute})
+
+	latest, err := v.credits.Statement(v.ctx, &cofferv1.StatementRequest{Wallet: wallet, ByJob: true, NewestFirst: true, PageSize: statementRows})
+	if err != nil && !isArchiveUnreadable(err) {
+		return err
+	}
+
+	names := map[string]bool{}
+	for _, row := range latest.GetRows() {
+		for name := range row.GetAttributes() {
+			names[name] = true
+		}
+		if row.GetUsage().GetModel() != "" {
+			names[ledger.ModelAttribute] = true
+		}
+	}
+
+	s.Attributes = slices.Sorted(maps.Keys(names))
+	for _, name := range s.Attributes[:min(len(s.Attributes), maxTotalTabs)] {
+		s.Views = append(s.Views, link{v.statementURL("total_by", name), "by " + name, s.TotalBy == name})
+	}
+
+	// A model comes from a settlement's usage, by which no list finds a charge.
+	s.TotalsHaveRows = s.TotalBy != ledger.ModelAttribute && v.CanSee("orders")
+	return nil
 }
 
 // statementView returns the URL of the first page of another view of the same period.

@@ -71,6 +71,8 @@ func (s *reservationService) ListOrders(ctx context.Context, m *cofferv1.ListOrd
 	}
 
 	q := views.OrderQuery{Tenant: tenantOf(ctx), Customer: m.GetCustomer(), Period: period}
+	q.WithCampaign, q.OldestFirst = m.GetWithCampaign(), m.GetOldestFirst()
+
 	page, err := s.store.PaidOrders(ctx, q, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err

@@ -31,15 +31,17 @@ const (
 type OrderQuery struct {
 	Tenant, Customer string
 	report.Period
-	// WithoutBenefit selects only the orders whose first payment has spent no benefit.
-	WithoutBenefit bool
+	// WithoutBenefit selects only the orders whose first payment has spent no benefit, and WithCampaign only those that
+	// have spent one of a campaign.
+	WithoutBenefit, WithCampaign bool
+	OldestFirst                  bool
 }
 
 func (q *OrderQuery) matches(o *order.Order) bool {
 	if o == nil || o.Paid.IsZero() || !q.Contains(o.Paid) {
 		return false
 	}
-	if q.WithoutBenefit && !o.SoldWithoutBenefit() {
+	if q.WithoutBenefit && !o.SoldWithoutBenefit() || q.WithCampaign && !o.HasCampaign() {
 		return false
 	}
 	return q.Customer == "" || q.Customer == customerOf(o)
@@ -86,7 +88,7 @@ type OrderPage struct {
 	Next   string
 }
 
-// PaidOrders lists paid orders, newest first.
+// PaidOrders lists paid orders by the time of their payment.
 func (s *Views) PaidOrders(ctx context.Context, q OrderQuery, p db.Page) (page OrderPage, err error) {
 	orders, next, err := s.readPaidOrders(ctx, &q, p)
 	if err != nil {
@@ -129,8 +131,13 @@ func (s *Views) readPaidOrders(ctx context.Context, q *OrderQuery, p db.Page) ([
 		End:   schema.OrdersPaid.Prefix(s.keys, q.Tenant, q.Cutoff).All().End,
 	}
 
+	name := fmt.Sprintf("paid/%q/%q", q.Tenant, q.Customer)
+	if q.OldestFirst {
+		name += "/oldest"
+	}
+
 	list := db.List[*order.Order]{
-		Name: fmt.Sprintf("paid/%q/%q", q.Tenant, q.Customer), Range: group.All(), Parts: []kv.Range{period}, Group: group, Reverse: true,
+		Name: name, Range: group.All(), Parts: []kv.Range{period}, Group: group, Reverse: !q.OldestFirst,
 		Weight: func(**order.Order) int { return orderWeight },
 		Read: func(r kv.Reader, entry kv.KeyValue) (*order.Order, bool, error) {
 			listed, err := schema.OrdersPaid.Parse(s.keys, entry.Key)
@@ -173,10 +180,16 @@ func (s *Views) ordersOfCustomer(ctx context.Context, q *OrderQuery, list *db.Li
 	}
 
 	position := func(o *order.Order) []byte { return schema.OrdersPaid.Prefix(s.keys, q.Tenant, o.Paid, o.ID) }
-	onEarlierPage := func(o *order.Order) bool { return last != nil && bytes.Compare(position(o), last) >= 0 }
+	compare := func(a, b []byte) int {
+		if q.OldestFirst {
+			return bytes.Compare(a, b)
+		}
+		return bytes.Compare(b, a)
+	}
+	onEarlierPage := func(o *order.Order) bool { return last != nil && compare(position(o), last) <= 0 }
 
 	orders = slices.DeleteFunc(orders, func(o *order.Order) bool { return !q.matches(o) || onEarlierPage(o) })
-	slices.SortFunc(orders, func(a, b *order.Order) int { return bytes.Compare(position(b), position(a)) })
+	slices.SortFunc(orders, func(a, b *order.Order) int { return compare(position(a), position(b)) })
 	if len(orders) <= size {
 		return orders, "", nil
 	}

@@ -6278,6 +6278,9 @@ components:
           description: If set, lists only this customer's orders. Those from the last two seconds may be missing.
           maxLength: 128
           type: string
+        oldest_first:
+          description: If true, the list begins with the earliest payment.
+          type: boolean
         page_size:
           description: Maximum number of results, up to 1000. Defaults to 100. A page may have fewer.
           type: integer
@@ -6295,6 +6298,9 @@ components:
           description: The IANA time zone of months and days. Defaults to UTC.
           maxLength: 64
           type: string
+        with_campaign:
+          description: If true, lists only the orders that have spent funds or a use of a campaign, even if they have returned since.
+          type: boolean
       type: object
     ListOrdersResponse:
       properties:

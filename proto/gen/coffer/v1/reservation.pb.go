@@ -2355,8 +2355,12 @@ type ListOrdersRequest struct {
 	// The IANA time zone of months and days. Defaults to UTC.
 	TimeZone string `protobuf:"bytes,4,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	// Maximum number of results, up to 1000. Defaults to 100. A page may have fewer.
-	PageSize      uint32 `protobuf:"varint,5,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageSize  uint32 `protobuf:"varint,5,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// If true, lists only the orders that have spent funds or a use of a campaign, even if they have returned since.
+	WithCampaign bool `protobuf:"varint,7,opt,name=with_campaign,json=withCampaign,proto3" json:"with_campaign,omitempty"`
+	// If true, the list begins with the earliest payment.
+	OldestFirst   bool `protobuf:"varint,8,opt,name=oldest_first,json=oldestFirst,proto3" json:"oldest_first,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2431,6 +2435,20 @@ func (x *ListOrdersRequest) GetPageToken() string {
 		return x.PageToken
 	}
 	return ""
+}
+
+func (x *ListOrdersRequest) GetWithCampaign() bool {
+	if x != nil {
+		return x.WithCampaign
+	}
+	return false
+}
+
+func (x *ListOrdersRequest) GetOldestFirst() bool {
+	if x != nil {
+		return x.OldestFirst
+	}
+	return false
 }
 
 type ListOrdersResponse struct {
@@ -7161,7 +7179,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\vStoreCredit\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05grant\x18\x02 \x01(\tR\x05grant\x12!\n" +
-	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\"\x83\x02\n" +
+	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\"\xcb\x02\n" +
 	"\x11ListOrdersRequest\x12$\n" +
 	"\bcustomer\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\bcustomer\x12*\n" +
 	"\fperiod_start\x18\x02 \x01(\tB\a\xbaH\x04r\x02((R\vperiodStart\x12&\n" +
@@ -7170,7 +7188,9 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\ttime_zone\x18\x04 \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12%\n" +
 	"\tpage_size\x18\x05 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
-	"page_token\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"|\n" +
+	"page_token\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\x12#\n" +
+	"\rwith_campaign\x18\a \x01(\bR\fwithCampaign\x12!\n" +
+	"\foldest_first\x18\b \x01(\bR\voldestFirst\"|\n" +
 	"\x12ListOrdersResponse\x12,\n" +
 	"\x06orders\x18\x01 \x03(\v2\x14.coffer.v1.PaidOrderR\x06orders\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageTokenJ\x04\b\x03\x10\x04R\n" +

@@ -2834,6 +2834,8 @@ class ReservationService(Service):
         time_zone: str | None = None,
         page_size: int | None = None,
         page_token: str | None = None,
+        with_campaign: bool | None = None,
+        oldest_first: bool | None = None,
     ) -> messages.ListOrdersResponse:
         """ListOrders lists the orders that have been paid, newest first, until they are archived.
 
@@ -2845,6 +2847,11 @@ class ReservationService(Service):
         time_zone: The IANA time zone of months and days. Defaults to UTC.
 
         page_size: Maximum number of results, up to 1000. Defaults to 100. A page may have fewer.
+
+        with_campaign: If true, lists only the orders that have spent funds or a use of a campaign, even if they
+        have returned since.
+
+        oldest_first: If true, the list begins with the earliest payment.
         """
         return self._unary("ReservationService/ListOrders", messages.ListOrdersResponse, {
             "customer": customer,
@@ -2853,6 +2860,8 @@ class ReservationService(Service):
             "time_zone": time_zone,
             "page_size": page_size,
             "page_token": page_token,
+            "with_campaign": with_campaign,
+            "oldest_first": oldest_first,
         })
 
     def list_orders_to_collect(

@@ -3,6 +3,9 @@ package exports
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/base32"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -150,10 +153,29 @@ type posting struct {
 	date                          time.Time
 }
 
-func postingsOf(revenue []report.Revenue, accounts report.Accounts, daily bool) (all []posting) {
+// journalNumber names the journal entry of a period, in the 21 characters that QuickBooks allows.
+//
+// An entry for all wallets from the start of April is COFFER-202604-USD. An entry for one funder, or from 16 April on, has
+// other lines. Under that number an import would skip it as a duplicate, so it is COFFER-2604K7PA-USD. An earlier end keeps the
+// number, because the whole month would post those days again.
+func journalNumber(q *reports.Query, r *report.Revenue, daily bool) string {
+	period := strings.ReplaceAll(periodName(r.Period, daily), "-", "")
+
+	justBefore := r.Period
+	justBefore.From = r.Period.From.Add(-time.Millisecond)
+	startsLate := periodName(justBefore, daily) == periodName(r.Period, daily)
+
+	if q.Filtered() || startsLate {
+		part := sha256.Sum256(fmt.Appendf(nil, "%q %q %v %d", q.Budget.String(), q.Funder, q.Kinds, r.Period.From.UnixMilli()))
+		period = period[2:] + base32.StdEncoding.EncodeToString(part[:])[:4]
+	}
+	return "COFFER-" + period + "-" + r.Currency
+}
+
+func postingsOf(q *reports.Query, revenue []report.Revenue, accounts report.Accounts, daily bool) (all []posting) {
 	subjects := map[report.Kind]string{report.Wallet: "Credits ", report.GiftCard: "Gift cards "}
 	for _, r := range revenue {
-		number := "COFFER-" + strings.ReplaceAll(periodName(r.Period, daily), "-", "") + "-" + r.Currency
+		number := journalNumber(q, &r, daily)
 		for _, l := range r.Postings(accounts) {
 			all = append(all, posting{l, number, subjects[r.Kind] + l.Movement, r.Currency, r.Period.Cutoff.In(r.Period.Zone)})
 		}
@@ -174,7 +196,7 @@ func (s *Exporter) exportPostings(ctx context.Context, f *exportFile, m *cofferv
 		return err
 	}
 
-	postings := postingsOf(revenue, accounts, m.GetDaily())
+	postings := postingsOf(&f.query, revenue, accounts, m.GetDaily())
 	if m.GetFormat() == cofferv1.ExportFormat_EXPORT_FORMAT_XERO {
 		return exportForXero(ctx, f, postings, slices.Collect(maps.Values(accounts)), taxRate)
 	}
