@@ -1,6 +1,7 @@
 package console
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -181,6 +182,9 @@ type confirmation struct {
 	// TryURL, if set, links the preview of a discount to "Try a cart".
 	TryURL string
 
+	// Fingerprint identifies the state of the subject that the form shows.
+	Fingerprint string
+
 	// Error is the error from the last submission or from the preview.
 	Error *userError
 
@@ -197,11 +201,21 @@ type change struct{ Name, Now, After string }
 
 // confirm serves an action's confirmation page.
 func (v *visit) confirm(a action) {
+	if err := v.readSubject(); err != nil {
+		v.renderError(err)
+		return
+	}
+	if v.isStale() {
+		v.renderStale(a, http.StatusOK)
+		return
+	}
+
 	form, err := a.confirm(v)
 	if err != nil {
 		v.renderError(err)
 		return
 	}
+	form.Fingerprint = v.subject.fingerprint()
 	v.renderConfirmation(form, http.StatusOK)
 }
 
@@ -217,9 +231,12 @@ func (v *visit) submit(a action) {
 		if reason := v.arg("reason"); reason != "" { // it may be kept for good
 			v.r.Form.Set("reason", v.masked(reason))
 		}
-		v.submitting = true
-		to, err := a.submit(v)
-		v.submitting = false
+		to, err := v.perform(a)
+		if errors.Is(err, errSubjectChanged) && v.readSubject() == nil {
+			v.key = newKey()
+			v.renderStale(a, http.StatusConflict)
+			return
+		}
 		if d := detailOf(err); d.GetReason() == approvalRequired { // show the new approval request, so that the form is not resubmitted
 			to, err = v.To("approval", "id", d.GetApprovalId()), nil
 		}
@@ -247,7 +264,19 @@ func (v *visit) submit(a action) {
 	if form.Error == nil || !tokenValid || problem.outcomeUnknown {
 		form.Error = &problem
 	}
+	form.Fingerprint = v.arg(fingerprintField)
 	v.renderConfirmation(form, problem.status)
+}
+
+// perform sends the action, unless its form is stale or would change nothing.
+func (v *visit) perform(a action) (to string, err error) {
+	v.submitting = true
+	defer func() { v.submitting = false }()
+
+	if err := v.checkSubject(); err != nil {
+		return "", err
+	}
+	return a.submit(v)
 }
 
 func (v *visit) renderConfirmation(form *confirmation, status int) {
@@ -259,7 +288,7 @@ func (f frame) HiddenFields() (out []field) {
 	form, _ := f.Data.(*confirmation)
 	for name, values := range f.r.Form {
 		sameName := func(other field) bool { return other.Name == name }
-		if name != "form" && name != "done" && name != "edit" && !slices.ContainsFunc(form.Fields, sameName) {
+		if name != "form" && name != "done" && name != "edit" && name != fingerprintField && !slices.ContainsFunc(form.Fields, sameName) {
 			out = append(out, field{Name: name, Value: values[0]})
 		}
 	}

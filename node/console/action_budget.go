@@ -79,8 +79,8 @@ func (v *visit) confirmReshard() (*confirmation, error) {
 		return nil, err
 	}
 	form.Text = "More buckets handle more concurrent orders; fewer buckets need less rebalancing. Orders continue during the change."
-	hint := fmt.Sprintf("1 to 256; currently %d", b.GetBuckets())
-	form.Fields = append([]field{{Name: "buckets", Label: "Buckets", Hint: hint, Value: v.arg("buckets"), Kind: "number", Max: 3}}, form.Fields...)
+	buckets := v.argOr("buckets", fmt.Sprint(b.GetBuckets()))
+	form.Fields = append([]field{{Name: "buckets", Label: "Buckets", Hint: "1 to 256", Value: buckets, Kind: "number", Max: 3}}, form.Fields...)
 	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
 		m, err := v.reshardRequest()
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Reshard{Reshard: m}}, err
@@ -131,22 +131,30 @@ func (v *visit) confirmUpdate() (*confirmation, error) {
 	v.restoreValues(fields)
 	form.Button = "Save changes"
 	form.Text = "The change applies immediately, including to existing holds."
-	form.Fields = append(append(fields, form.Fields...), field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true})
+	form.Fields = append(fields, form.Fields...)
 	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
 		m, err := v.updateRequest(b)
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: m}}, err
 	}), nil
 }
 
-// updateRequest builds the request from the form. b is the budget as it is now. The request is rejected if the budget has
-// changed since the form was rendered.
-func (v *visit) updateRequest(b *cofferv1.Budget) (m *cofferv1.UpdateBudgetRequest, err error) {
+// updateRequest builds the request from the form. The API rejects it if the budget is no longer b.
+func (v *visit) updateRequest(b *cofferv1.Budget) (*cofferv1.UpdateBudgetRequest, error) {
+	m, err := v.settingsArg(b)
+	if err != nil {
+		return nil, err
+	}
+
+	m.IdempotencyKey, err = v.attributedReason()
+	return m, err
+}
+
+// settingsArg returns that request without its key.
+func (v *visit) settingsArg(b *cofferv1.Budget) (m *cofferv1.UpdateBudgetRequest, err error) {
 	name, lateCommit := v.arg("name"), slices.Index(lateCommitLabels, v.arg("late"))
 	m = &cofferv1.UpdateBudgetRequest{
 		Budget: v.arg("id"), DisplayName: &name, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit(max(0, lateCommit))},
-	}
-	if m.Version, err = v.versionArg(); err != nil {
-		return nil, err
+		Version: b.GetVersion(),
 	}
 	if m.StartTime, err = v.scheduleArg("from", b.GetStartTime()); err != nil {
 		return nil, err
@@ -154,16 +162,7 @@ func (v *visit) updateRequest(b *cofferv1.Budget) (m *cofferv1.UpdateBudgetReque
 	if m.EndTime, err = v.scheduleArg("until", b.GetEndTime()); err != nil {
 		return nil, err
 	}
-	if m.Alerts, err = v.alertsArg(); err != nil {
-		return nil, err
-	}
-
-	// The server does not compare version 0, which a new campaign has. A form that is submitted again finds its own values.
-	if m.GetVersion() == 0 && b.GetVersion() != 0 && !keepsSettings(m, b) {
-		return nil, formError("Somebody has changed the campaign since you opened this form. Cancel, and open the form again.")
-	}
-
-	m.IdempotencyKey, err = v.attributedReason()
+	m.Alerts, err = v.alertsArg()
 	return m, err
 }
 
@@ -179,15 +178,6 @@ func keepsSettings(m *cofferv1.UpdateBudgetRequest, b *cofferv1.Budget) bool {
 	sameDry := m.GetAlerts().GetDryWithin().AsDuration() == b.GetAlerts().GetDryWithin().AsDuration()
 
 	return m.GetDisplayName() == b.GetDisplayName() && sameLate && sameStart && sameEnd && sameSpent && sameDry
-}
-
-// versionArg returns the version of the budget that the form was rendered for.
-func (v *visit) versionArg() (uint64, error) {
-	version, err := strconv.ParseUint(v.arg("version"), 10, 64)
-	if err != nil {
-		return 0, formError("The form has no budget version; open it again.")
-	}
-	return version, nil
 }
 
 // scheduleArg parses a budget's start or end time. Empty input yields the Unix epoch, which tells the server to remove
@@ -231,12 +221,11 @@ func (v *visit) alertsArg() (*cofferv1.BudgetAlerts, error) {
 }
 
 func (v *visit) update() (string, error) {
-	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: v.arg("id")})
-	if err != nil {
-		return "", err
+	if v.subject.repeated {
+		return v.successURL(nil, "budget", "id", v.arg("id"))
 	}
 
-	m, err := v.updateRequest(res.GetBudget())
+	m, err := v.updateRequest(v.subject.budget)
 	if err != nil {
 		return "", err
 	}

@@ -73,6 +73,14 @@ func (v *visit) lastDayArg() (*timestamppb.Timestamp, error) {
 	return timestamppb.New(end), err
 }
 
+// lastDayInput returns the value of lastDayField for an end, which may be nil.
+func (v *visit) lastDayInput(end *timestamppb.Timestamp) string {
+	if end == nil {
+		return ""
+	}
+	return end.AsTime().Add(-time.Millisecond).In(v.zone).Format(time.DateOnly)
+}
+
 // creditFields returns the fields that newCredits reads, except the notice and the reason.
 func creditFields(v *visit) []field {
 	return []field{
@@ -161,7 +169,10 @@ func (v *visit) confirmExtendCard() (*confirmation, error) {
 		return nil, err
 	}
 	form.Text = "If the card has ended, its expired balance returns."
-	form.Fields = []field{lastDayField(v), reasonField(v, "Recorded in the ledger")}
+	until := lastDayField(v)
+	until.Value = v.lastDayInput(v.Card(v.arg("id")).GetExpireTime())
+	form.Fields = []field{until, reasonField(v, "Recorded in the ledger")}
+	v.restoreValues(form.Fields)
 	return v.withTwoSteps(form, func() error { return v.previewCardEnd(form) }), nil
 }
 

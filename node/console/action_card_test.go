@@ -19,7 +19,7 @@ func TestExtendNeverShortens(t *testing.T) {
 	const refusal = "an extension never shortens a card"
 	for _, tc := range []struct{ wallet, until, want string }{
 		{dated, "2030-06-29", refusal},
-		{dated, "2030-06-30", "Ends 30 Jun 2030 30 Jun 2030"},
+		{dated, "2030-06-30", "This form would leave the gift card as it is."},
 		{dated, "2031-01-05", "Ends 30 Jun 2030 5 Jan 2031"},
 		{dated, "", "Ends 30 Jun 2030 never"},
 		{endless, "2031-01-05", refusal},

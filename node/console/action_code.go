@@ -26,23 +26,6 @@ func (v *visit) updateCode(m *cofferv1.UpdateCodeRequest, page, id string) (stri
 	return v.successURL(err, page, "id", id, "unconfirmed", unconfirmed(res.GetRegions()))
 }
 
-// shownPrefix names the hidden field that holds what another field first showed. Only edited values are sent, so the form
-// does not undo a change that somebody made meanwhile.
-const shownPrefix = "was_"
-
-// withShownValues adds those hidden fields, and fills in the values of the request.
-func (v *visit) withShownValues(fields []field) []field {
-	for _, f := range fields {
-		fields = append(fields, field{Name: shownPrefix + f.Name, Value: f.Value, Hidden: true})
-	}
-	v.restoreValues(fields)
-	return fields
-}
-
-func (v *visit) edited(name string) bool {
-	return v.r.Form.Has(name) && v.arg(name) != v.arg(shownPrefix+name)
-}
-
 func (v *visit) confirmChangeCode() (*confirmation, error) {
 	form, c, err := v.codeForm("Change")
 	if err != nil {
@@ -66,7 +49,8 @@ func (v *visit) confirmChangeCode() (*confirmation, error) {
 		form.Text += " Its discount is " + codeDiscountText("", b) + "."
 	}
 	form.Notes = unpricedNotes(payload, b.GetDiscount())
-	form.Fields = append(v.withShownValues(v.termFields(c, b)), v.zoneField("For the end"))
+	form.Fields = append(v.termFields(c, b), v.zoneField("For the end"))
+	v.restoreValues(form.Fields)
 
 	return v.withTwoSteps(form, func() error {
 		m, changes, err := v.codeChange(c, b)
@@ -98,45 +82,45 @@ func (v *visit) termFields(c *cofferv1.Coupon, b *cofferv1.Budget) []field {
 		until.Value = end.AsTime().In(v.zone).Format("2006-01-02T15:04")
 	}
 
-	payload := launch.OwnPayload(t)
-	return append([]field{uses, each, until, discountVersion(payload)}, v.discountFields(payload, b)...)
+	return append([]field{uses, each, until}, v.discountFields(launch.OwnPayload(t), b)...)
 }
 
 // codeChange builds the request from the edited fields, and describes it. c is the code as it is now, and b
 // its campaign.
 func (v *visit) codeChange(c *cofferv1.Coupon, b *cofferv1.Budget) (m *cofferv1.UpdateCodeRequest, changes []change, _ error) {
 	m = &cofferv1.UpdateCodeRequest{}
+	shown := valuesOf(v.termFields(c, b))
+	edited := func(name string) bool { return v.edited(name, shown[name]) }
+
 	var errs []error
 	describe := func(name, label, empty string, err error) {
-		changes = append(changes, change{label, cmp.Or(v.arg(shownPrefix+name), empty), cmp.Or(v.arg(name), empty)})
+		changes = append(changes, change{label, cmp.Or(shown[name], empty), cmp.Or(v.arg(name), empty)})
 		errs = append(errs, err)
 	}
-	if v.edited("uses") {
+	if edited("uses") {
 		n, err := v.countArg("uses", "The number of uses", maxUses)
 		m.Uses = new(cmp.Or(n, coupon.Unlimited))
 		describe("uses", "Total uses", "no limit", err)
 	}
-	if v.edited("each") {
+	if edited("each") {
 		n, err := v.countArg("each", "The number of uses per customer", maxUses)
 		m.UsesPerCustomer = &n
 		describe("each", "Uses per customer", "no limit", err)
 	}
-	if v.edited("until") {
+	if edited("until") {
 		end, err := v.timeArg("until")
 		m.EndTime, m.Forever = end, end == nil
 		before, after := displayTime(c.GetExpireTime(), v.zone), displayTime(end, v.zone)
 		changes = append(changes, change{"Ends", cmp.Or(before, "never"), cmp.Or(after, "never")})
 		errs = append(errs, err)
 	}
-	if v.editedDiscount() {
-		own := launch.OwnPayload(c.GetTerms())
-		payload, err := v.changedPayload(own, b)
-		m.ExpectedPayload, m.Payload = &own, &payload
-		changes = append(changes, change{"Discount", codeDiscountText(own, b), codeDiscountText(payload, b)})
+	if own := launch.OwnPayload(c.GetTerms()); v.editedDiscount(own, b) {
+		payload, err := v.payloadArg(b.GetCurrency())
+		if payload != own {
+			m.ExpectedPayload, m.Payload = &own, &payload
+			changes = append(changes, change{"Discount", codeDiscountText(own, b), codeDiscountText(payload, b)})
+		}
 		errs = append(errs, err)
-	}
-	if len(changes) == 0 {
-		return nil, nil, formError("Change at least one value.")
 	}
 	if err := cmp.Or(errs...); err != nil {
 		return nil, nil, err
@@ -145,16 +129,11 @@ func (v *visit) codeChange(c *cofferv1.Coupon, b *cofferv1.Budget) (m *cofferv1.
 }
 
 func (v *visit) changeCode() (string, error) {
-	res, err := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: v.arg("id")})
-	if err != nil {
-		return "", err
-	}
-	b, err := v.getCampaign(res.GetCoupon().GetBudget())
-	if err != nil {
-		return "", err
+	if v.subject.repeated {
+		return v.successURL(nil, "code", "id", v.arg("id"))
 	}
 
-	m, _, err := v.codeChange(res.GetCoupon(), b)
+	m, _, err := v.codeChange(v.subject.code, v.subject.budget)
 	if err != nil {
 		return "", err
 	}
@@ -183,26 +162,34 @@ func (v *visit) confirmChangeBatch() (*confirmation, error) {
 	res, err := v.coupons.GetCodeBatch(v.ctx, &cofferv1.GetCodeBatchRequest{BatchId: v.arg("id")})
 	b := res.GetBatch()
 	choice := func(name, label string, labels map[bool]string, value bool) field {
-		return field{Name: name, Label: label, Options: []string{labels[false], labels[true]}, Value: labels[value]}
+		return field{Name: name, Label: label, Options: []string{labels[false], labels[true]}, Value: v.argOr(name, labels[value])}
 	}
 	return &confirmation{
 		Title: "Change batch " + batchRow{CodeBatch: b}.Name(), Area: "Campaigns", Button: "Change", Back: v.To("budget", "id", b.GetBudget()),
 		Text: "Paused codes are refused. Exclude printed codes from claims, so that they are not also handed out online.",
-		Fields: v.withShownValues([]field{
+		Fields: []field{
 			choice("state", "State", pauseLabels, b.GetPaused()),
 			choice("claims", "Unused codes", claimLabels, b.GetTerms().GetNoClaims()),
-		}),
+		},
 	}, err
 }
 
-func (v *visit) changeBatch() (string, error) {
+// batchChange builds the request from the edited fields. b is the batch as it is now.
+func (v *visit) batchChange(b *cofferv1.CodeBatch) *cofferv1.UpdateCodeBatchRequest {
 	m := &cofferv1.UpdateCodeBatchRequest{BatchId: v.arg("id")}
-	if v.edited("state") {
+	if v.edited("state", pauseLabels[b.GetPaused()]) {
 		m.Paused = new(v.arg("state") == pauseLabels[true])
 	}
-	if v.edited("claims") {
+	if v.edited("claims", claimLabels[b.GetTerms().GetNoClaims()]) {
 		m.NoClaims = new(v.arg("claims") == claimLabels[true])
 	}
-	res, err := v.coupons.UpdateCodeBatch(v.ctx, m)
-	return v.successURL(err, "budget", "id", res.GetBatch().GetBudget())
+	return m
+}
+
+func (v *visit) changeBatch() (to string, err error) {
+	b := v.subject.batch
+	if !v.subject.repeated {
+		_, err = v.coupons.UpdateCodeBatch(v.ctx, v.batchChange(b))
+	}
+	return v.successURL(err, "budget", "id", b.GetBudget())
 }

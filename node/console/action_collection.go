@@ -41,8 +41,7 @@ func (v *visit) confirmCollection() (*confirmation, error) {
 		},
 	}
 	v.restoreValues(form.Fields)
-	v.withTwoSteps(form, func() error { return v.previewCollection(form, s) })
-	return withSeenOrder(form, s), nil
+	return v.withTwoSteps(form, func() error { return v.previewCollection(form, s) }), nil
 }
 
 func (v *visit) previewCollection(form *confirmation, s orderSummary) error {
@@ -104,6 +103,7 @@ func (v *visit) confirmCollectBy() (*confirmation, error) {
 	if s.AwaitsMoney() {
 		form.Title = "Extend the date of order " + id
 		form.Text = "The order has to collect " + s.collection() + ". A case opens if any is left after the new date."
+		form.Fields[0].Value = v.lastDayInput(s.GetOrder().GetCollectByTime())
 	}
 
 	v.restoreValues(form.Fields)
@@ -188,11 +188,7 @@ func verdictText(o *cofferv1.Order) string {
 }
 
 func (v *visit) sendCommit(build func(orderSummary) (*cofferv1.CommitOrderRequest, error)) (string, error) {
-	s, err := v.boughtOrder()
-	if err != nil {
-		return "", err
-	}
-
+	s := v.subject.order
 	m, err := build(s)
 	if err != nil {
 		return "", err
@@ -200,9 +196,6 @@ func (v *visit) sendCommit(build func(orderSummary) (*cofferv1.CommitOrderReques
 
 	if m.GetPaymentId() != "" && s.hasCollected(m.GetPaymentId(), m.GetAmountMinor()) {
 		return v.To("order", "id", m.GetOrderId(), "done", repeatedPayment), nil
-	}
-	if err := v.checkSeenOrder(s); err != nil {
-		return "", err
 	}
 
 	_, err = v.reservations.CommitOrder(v.ctx, m)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -49,8 +48,7 @@ func (v *visit) confirmChangeDiscount() (*confirmation, error) {
 	if kind != offerByShop && !v.Restricted() {
 		fields = append(fields, checkbox("automatic", "Automatic", "Every cart that fits gets the discount, without a code", current.GetAutomatic()))
 	}
-	version := field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true}
-	form.Fields = slices.Concat(fields, form.Fields, []field{version})
+	form.Fields = slices.Concat(fields, form.Fields)
 	v.restoreValues(form.Fields)
 
 	form.Button, form.Text = "Save discount", "The change applies to carts from now on. Paid orders keep their discount."
@@ -68,8 +66,19 @@ func (v *visit) confirmChangeDiscount() (*confirmation, error) {
 	return form, nil
 }
 
-// discountRequest builds the request from the form. b is the campaign as it is now.
+// discountRequest builds the request from the form. The API rejects it if the campaign is no longer b.
 func (v *visit) discountRequest(b *cofferv1.Budget) (*cofferv1.UpdateBudgetRequest, error) {
+	m, err := v.discountArg(b)
+	if err != nil {
+		return nil, err
+	}
+
+	m.IdempotencyKey, err = v.attributedReason()
+	return m, err
+}
+
+// discountArg returns that request without its key.
+func (v *visit) discountArg(b *cofferv1.Budget) (*cofferv1.UpdateBudgetRequest, error) {
 	kind := v.chosenOfferKind(b)
 	if kind == "" {
 		return nil, formError("Choose a kind of discount.")
@@ -83,19 +92,7 @@ func (v *visit) discountRequest(b *cofferv1.Budget) (*cofferv1.UpdateBudgetReque
 		d.Automatic = v.checked("automatic")
 	}
 
-	m := &cofferv1.UpdateBudgetRequest{Budget: b.GetBudget(), Discount: cmp.Or(d, &cofferv1.Discount{})}
-	if m.Version, err = v.versionArg(); err != nil {
-		return nil, err
-	}
-
-	// A discount is saved as a whole, so an old form would undo a newer change. The server does not compare version 0.
-	if m.GetVersion() != b.GetVersion() && !keepsDiscount(m, b) {
-		now := cmp.Or(discount.Describe(b.GetDiscount(), b.GetCurrency()), "none")
-		return nil, formError("Somebody has changed the campaign since you opened this form. Its discount is now: " + now + ". Cancel, and open the form again.")
-	}
-
-	m.IdempotencyKey, err = v.attributedReason()
-	return m, err
+	return &cofferv1.UpdateBudgetRequest{Budget: b.GetBudget(), Version: b.GetVersion(), Discount: cmp.Or(d, &cofferv1.Discount{})}, nil
 }
 
 func keepsDiscount(m *cofferv1.UpdateBudgetRequest, b *cofferv1.Budget) bool {
@@ -193,10 +190,7 @@ func firstNames(names []string) string {
 }
 
 func (v *visit) changeDiscount() (string, error) {
-	b, err := v.getCampaign(v.arg("id"))
-	if err != nil {
-		return "", err
-	}
+	b := v.subject.budget
 	m, err := v.discountRequest(b)
 	if err != nil {
 		return "", err

@@ -179,7 +179,14 @@ func (v *visit) confirmChangeLimit() (*confirmation, error) {
 		return nil, err
 	}
 	form.Text += " The new maximum applies to new orders at once."
-	form.Fields = []field{v.maxField(l)}
+	maximum := v.maxField(l)
+	maximum.Value = fmt.Sprint(l.GetMax())
+	if l.GetCurrency() != "" {
+		maximum.Value = inputAmount(l.GetMax(), l.GetCurrency())
+	}
+
+	form.Fields = []field{maximum}
+	v.restoreValues(form.Fields)
 	return v.withTwoSteps(form, func() error {
 		n, err := v.maxArg(l.GetCurrency())
 		if err == nil {
@@ -340,34 +347,28 @@ func (v *visit) confirmDetachLimit() (*confirmation, error) {
 
 // withLimitsPreview adds to form a preview of attaching the form's limit to b or, if attach is false, of detaching it.
 func (v *visit) withLimitsPreview(form *confirmation, b *cofferv1.Budget, attach bool) *confirmation {
-	form.Fields = append(form.Fields, field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true})
 	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
 		if attach && slices.Contains(b.GetLimits(), v.arg("limit")) {
 			return nil, formError("The limit " + v.arg("limit") + " is already attached.")
 		}
-		m, err := v.limitsRequest(attach)
+		m, err := v.limitsRequest(b, attach)
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: m}}, err
 	})
 }
 
-// limitsRequest builds the request that attaches or detaches the form's limit. The server rejects the request if the
-// budget has changed since the form was rendered.
-func (v *visit) limitsRequest(attach bool) (*cofferv1.UpdateBudgetRequest, error) {
-	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: v.arg("id")})
-	if err != nil {
-		return nil, err
-	}
-	names := slices.DeleteFunc(res.GetBudget().GetLimits(), func(name string) bool { return name == v.arg("limit") })
+// limitsRequest builds the request that attaches or detaches the form's limit. The API rejects it if the budget is no
+// longer b.
+func (v *visit) limitsRequest(b *cofferv1.Budget, attach bool) (*cofferv1.UpdateBudgetRequest, error) {
+	names := slices.DeleteFunc(slices.Clone(b.GetLimits()), func(name string) bool { return name == v.arg("limit") })
 	if attach {
 		names = append(names, v.arg("limit"))
 	}
 	slices.Sort(names)
-	m := &cofferv1.UpdateBudgetRequest{Budget: v.arg("id"), Limits: &cofferv1.BudgetLimits{Names: names}}
-	if m.Version, err = v.versionArg(); err != nil {
-		return nil, err
-	}
-	m.IdempotencyKey, err = v.attributedReason()
-	return m, err
+
+	key, err := v.attributedReason()
+	return &cofferv1.UpdateBudgetRequest{
+		Budget: v.arg("id"), Version: b.GetVersion(), Limits: &cofferv1.BudgetLimits{Names: names}, IdempotencyKey: key,
+	}, err
 }
 
 func (v *visit) attachLimit() (string, error) { return v.setLimitAttached(true) }
@@ -375,7 +376,11 @@ func (v *visit) attachLimit() (string, error) { return v.setLimitAttached(true) 
 func (v *visit) detachLimit() (string, error) { return v.setLimitAttached(false) }
 
 func (v *visit) setLimitAttached(attach bool) (string, error) {
-	m, err := v.limitsRequest(attach)
+	if v.subject.repeated {
+		return v.successURL(nil, "budget", "id", v.arg("id"))
+	}
+
+	m, err := v.limitsRequest(v.subject.budget, attach)
 	if err != nil {
 		return "", err
 	}

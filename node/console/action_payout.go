@@ -2,8 +2,6 @@ package console
 
 import (
 	"cmp"
-	"slices"
-	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/money"
@@ -90,15 +88,10 @@ func checkOwed(s orderSummary, amount int64) error {
 }
 
 func (v *visit) recordPayout() (string, error) {
-	s, err := v.orderWithLines(v.arg("id"))
-	if err != nil {
-		return "", err
-	}
-
-	if s.hasRefund(v.arg("refund")) {
+	if v.subject.repeated {
 		return v.To("order", "id", v.arg("id"), "done", repeatedRefund), nil
 	}
-	return v.sendRefund(s, v.payoutRequest)
+	return v.sendRefund(v.payoutRequest)
 }
 
 // confirmStoreCredit is a form on a customer, as for goodwill, so the order has a parameter of its own.
@@ -124,8 +117,7 @@ func (v *visit) confirmStoreCredit() (*confirmation, error) {
 		},
 	}
 	v.restoreValues(form.Fields)
-	v.withTwoSteps(form, func() error { return v.previewStoreCredit(form, s) })
-	return withSeenOrder(form, s), nil
+	return v.withTwoSteps(form, func() error { return v.previewStoreCredit(form, s) }), nil
 }
 
 func (v *visit) previewStoreCredit(form *confirmation, s orderSummary) error {
@@ -167,19 +159,8 @@ func (v *visit) storeCreditRequest(s orderSummary) (*cofferv1.GrantRequest, erro
 }
 
 func (v *visit) giveStoreCredit() (string, error) {
-	s, err := v.orderWithLines(v.arg("order"))
+	g, err := v.storeCreditRequest(v.subject.order)
 	if err != nil {
-		return "", err
-	}
-
-	g, err := v.storeCreditRequest(s)
-	if err != nil {
-		return "", err
-	}
-
-	// A form that is submitted again has changed the order itself. The name of its grant has the ID of its reason.
-	ofThisForm := func(c *cofferv1.StoreCredit) bool { return strings.Contains(c.GetGrant(), v.reason().ID) }
-	if err := v.checkSeenOrder(s); err != nil && !slices.ContainsFunc(s.GetStoreCredits(), ofThisForm) {
 		return "", err
 	}
 

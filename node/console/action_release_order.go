@@ -1,8 +1,6 @@
 package console
 
 import (
-	"strconv"
-
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -15,32 +13,23 @@ func (v *visit) confirmReleaseOrder() (*confirmation, error) {
 		return nil, err
 	}
 
-	// The form names the revision that it shows, so that it does not release a cart that the customer has changed since.
-	revision := s.GetLastRevision()
 	form := &confirmation{
 		Title: "Release the holds of order " + id, Area: "Orders", Button: "Release holds", Danger: true, Back: v.To("order", "id", id),
-		Text: "All that the order holds returns to its campaigns and gift cards. If the customer pays after all, the order may be underpaid.",
-		Fields: []field{
-			reasonField(v, "Recorded in the ledger"),
-			{Name: "revision", Value: strconv.FormatUint(revision, 10), Hidden: true},
-		},
+		Text:   "All that the order holds returns to its campaigns and gift cards. If the customer pays after all, the order may be underpaid.",
+		Fields: []field{reasonField(v, "Recorded in the ledger")},
 	}
 
-	m := &cofferv1.ReleaseOrderRequest{OrderId: id, Revision: revision}
+	m := &cofferv1.ReleaseOrderRequest{OrderId: id, Revision: s.GetLastRevision()}
 	return form, v.preview(form, nil, orderPreview(&cofferv1.Command{Command: &cofferv1.Command_ReleaseOrder{ReleaseOrder: m}}))
 }
 
 func (v *visit) releaseOrder() (string, error) {
-	revision, err := strconv.ParseUint(v.arg("revision"), 10, 64)
-	if err != nil {
-		return "", errOrderChanged
-	}
-
 	reason, err := v.attributedReason()
 	if err != nil {
 		return "", err
 	}
 
+	revision := v.subject.order.GetLastRevision()
 	_, err = v.reservations.ReleaseOrder(v.ctx, &cofferv1.ReleaseOrderRequest{OrderId: v.arg("id"), Revision: revision, CorrelationId: reason})
 	return v.successURL(err, "order", "id", v.arg("id"))
 }

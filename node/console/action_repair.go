@@ -52,9 +52,16 @@ func (v *visit) confirmRepairCase() (*confirmation, error) {
 }
 
 func (v *visit) repairCase() (string, error) {
+	if v.isStale() { // the form is repeated, and no repair is left
+		return v.To("case", "id", v.arg("id"), "done", repeatedRepair), nil
+	}
+
 	res, _, err := v.loadRepair()
 	if err != nil {
 		return "", err
+	}
+	if res.GetRepair().GetRepairVersion() != v.subject.repair.GetRepairVersion() {
+		return "", errSubjectChanged
 	}
 	if err := v.completeRepair(res.GetRepair()); err != nil {
 		return "", err
@@ -86,11 +93,8 @@ func (v *visit) confirmOrderRepair(form *confirmation, res *cofferv1.GetCaseResp
 	form.Text = capitalize(res.GetCase().GetEvidence()) + ". The suggested repair is to " + res.GetRepairText() +
 		". Coffer moves no money at the bank, so check with the payment provider first."
 
-	questions := v.repairQuestions(repair)
-	seen := field{Name: "seen", Value: cmp.Or(v.arg("seen"), fmt.Sprint(repair.GetRepairVersion())), Hidden: true}
-	form.Fields = append([]field{seen}, questions...)
-
-	if len(questions) == 0 {
+	form.Fields = v.repairQuestions(repair)
+	if len(form.Fields) == 0 {
 		return form, v.preview(form, nil, orderPreview(repair))
 	}
 	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
@@ -118,10 +122,6 @@ func (v *visit) repairQuestions(repair *cofferv1.Command) []field {
 
 // completeRepair adds the answers of the form to the suggested repair.
 func (v *visit) completeRepair(repair *cofferv1.Command) (err error) {
-	if seen := v.arg("seen"); seen != "" && seen != fmt.Sprint(repair.GetRepairVersion()) {
-		return formError("The order has changed since you opened this form. Open the case again.")
-	}
-
 	if commit := repair.GetCommitOrder(); commit != nil && v.arg("revision") != "" {
 		if commit.Revision, err = strconv.ParseUint(v.arg("revision"), 10, 63); err != nil {
 			return formError("Enter the revision as a whole number.")

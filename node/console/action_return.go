@@ -83,11 +83,10 @@ func (v *visit) confirmReturn() (*confirmation, error) {
 func (v *visit) withRefundPreview(form *confirmation, s orderSummary, build func(orderSummary) (*cofferv1.RefundOrderRequest, error)) *confirmation {
 	form.order = s.GetOrder()
 
-	v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
+	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
 		m, err := build(s)
 		return orderPreview(&cofferv1.Command{Command: &cofferv1.Command_RefundOrder{RefundOrder: m}}), err
 	})
-	return withSeenOrder(form, s)
 }
 
 // orderChanges returns the preview rows of an order's own figures. before may be nil.
@@ -218,25 +217,21 @@ func (v *visit) clearWholeOrder() {
 
 func (v *visit) enterReturn() (string, error) {
 	v.clearWholeOrder()
-	s, err := v.orderWithLines(v.arg("id"))
-	if err != nil {
-		return "", err
-	}
-	return v.sendRefund(s, v.returnRequest)
+	return v.sendRefund(v.returnRequest)
 }
 
-func (v *visit) sendRefund(s orderSummary, build func(orderSummary) (*cofferv1.RefundOrderRequest, error)) (string, error) {
+func (v *visit) sendRefund(build func(orderSummary) (*cofferv1.RefundOrderRequest, error)) (string, error) {
+	s := v.subject.order
 	m, err := build(s)
 	if err != nil {
 		return "", err
 	}
 
-	// A form that is submitted again has changed the order itself.
-	if !s.hasRefund(m.GetRefundId()) {
-		err = v.checkSeenOrder(s)
-	}
-	if err == nil {
-		err = v.refundSeenOrder(s, m)
+	// This stops a colleague's form that has passed the console's check at the same instant.
+	m.ExpectedOwedMinor = new(s.GetOrder().GetOwedMinor())
+	_, err = v.reservations.RefundOrder(v.ctx, m)
+	if detailOf(err).GetField() == "expected_owed_minor" {
+		return "", errSubjectChanged
 	}
 
 	if err == nil && m.GetGoodwillMinor() > 0 {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -160,7 +159,10 @@ func (v *visit) confirmAlert() (*confirmation, error) {
 		return nil, err
 	}
 	form.Text = "An event is sent when spending takes the balance below this amount, and again only after a grant. Enter 0 for no alert."
-	form.Fields = []field{v.amountField(w.GetCurrency()), reasonField(v, "Recorded in the ledger")}
+	below := v.amountField(w.GetCurrency())
+	below.Value = inputAmount(w.GetPolicy().GetAlertBelowMinor(), w.GetCurrency())
+	form.Fields = []field{below, reasonField(v, "Recorded in the ledger")}
+	v.restoreValues(form.Fields)
 	return form, nil
 }
 
@@ -181,50 +183,58 @@ const (
 	withinDebtCap   = "the debt cap"
 )
 
+func settleLabel(p *cofferv1.WalletPolicy) string {
+	if p.GetSettleIntoDebt() {
+		return withinDebtCap
+	}
+	return withinOverdraft
+}
+
 func (v *visit) confirmDebt() (*confirmation, error) {
 	w, form, err := v.walletForm("Debt for delivered work", "Save")
 	if err != nil {
 		return nil, err
 	}
 
-	current := withinOverdraft
-	if w.GetPolicy().GetSettleIntoDebt() {
-		current = withinDebtCap
-	}
 	settle := field{
-		Name: "settle", Label: "A cost above its hold must fit",
-		Value: cmp.Or(v.arg("settle"), current), Options: []string{withinOverdraft, withinDebtCap},
-	}
-
-	now := "There is none now"
-	if p := w.GetPolicy(); p != nil && p.DebtCapMinor != nil {
-		now = "It is now " + money.Text(p.GetDebtCapMinor(), w.GetCurrency())
+		Name: "settle", Label: "A cost above its hold must fit", Value: settleLabel(w.GetPolicy()), Options: []string{withinOverdraft, withinDebtCap},
 	}
 
 	debtCap := v.amountField(w.GetCurrency())
 	debtCap.Optional, debtCap.Hint = true, "If empty, a wallet in a currency owes at most its overdraft, and any other has no cap"
+	if p := w.GetPolicy(); p != nil && p.DebtCapMinor != nil {
+		debtCap.Value = inputAmount(p.GetDebtCapMinor(), w.GetCurrency())
+	}
 
-	form.Text = "The amount is the debt cap: the most that this wallet may owe for delivered work. " + now + ". New work must always fit the overdraft."
+	form.Text = "The amount is the debt cap: the most that this wallet may owe for delivered work. New work must always fit the overdraft."
 	form.Fields = []field{debtCap, settle, reasonField(v, "Recorded in the ledger")}
+	v.restoreValues(form.Fields)
 	return form, nil
+}
+
+// debtArg builds the request from the form, still without its key.
+func (v *visit) debtArg(w *cofferv1.Wallet) (*cofferv1.UpdateWalletRequest, error) {
+	m := &cofferv1.UpdateWalletRequest{
+		Wallet: w.GetWallet(), ClearDebtCap: v.arg("amount") == "", SettleIntoDebt: new(v.arg("settle") == withinDebtCap),
+	}
+	if m.GetClearDebtCap() {
+		return m, nil
+	}
+
+	debtCap, err := parseAmount("The amount", v.arg("amount"), w.GetCurrency())
+	m.DebtCapMinor = &debtCap
+	return m, err
 }
 
 func (v *visit) setDebt() (string, error) {
 	w, err := v.namedWallet()
+	m, badAmount := v.debtArg(w)
 	key, badReason := v.attributedReason()
-	m := &cofferv1.UpdateWalletRequest{
-		Wallet: w.GetWallet(), IdempotencyKey: key, ClearDebtCap: v.arg("amount") == "", SettleIntoDebt: new(v.arg("settle") == withinDebtCap),
-	}
-
-	var badAmount error
-	if !m.GetClearDebtCap() {
-		m.DebtCapMinor = new(int64)
-		*m.DebtCapMinor, badAmount = parseAmount("The amount", v.arg("amount"), w.GetCurrency())
-	}
 	if err := cmp.Or(err, badAmount, badReason); err != nil {
 		return "", err
 	}
 
+	m.IdempotencyKey = key
 	_, err = v.credits.UpdateWallet(v.ctx, m)
 	return v.successURL(err, "wallet", "id", v.arg("id"))
 }

@@ -48,7 +48,7 @@ type approvalData struct {
 	approvalRow
 	// MayApprove and MayReject consider both the user's roles and the request's rule.
 	MayApprove, MayReject bool
-	// MayWithdraw is set if the user has proposed a request whose rejection still holds.
+	// MayWithdraw is set if the user has proposed a request that is open, or whose rejection still holds.
 	MayWithdraw bool
 	// Customer is whom the request concerns, if that is known and the user may see customers.
 	Customer string
@@ -79,8 +79,9 @@ func (v *visit) approval() (*page, error) {
 	}
 
 	d.MayApprove = v.Can("approve") && !res.GetApproveDenied()
-	d.MayReject = v.Can("reject") && !res.GetRejectDenied()
-	d.MayWithdraw = d.MayReject && v.blocksProposer(r)
+	mayEnd, isOwn := v.Can("reject") && !res.GetRejectDenied(), slices.ContainsFunc(r.GetProposers(), v.isUser)
+	d.MayReject = mayEnd && !isOwn
+	d.MayWithdraw = mayEnd && isOwn && (d.Open || v.blocksProposer(r))
 	if r.GetTotalMinor() != r.GetAmountMinor() {
 		d.Terms = append(d.Terms, labeledText{"Including earlier amounts", money.Text(r.GetTotalMinor(), r.GetCurrency())})
 	}
@@ -127,7 +128,8 @@ func (v *visit) approvalForm(verb string) (*confirmation, *cofferv1.Approval, er
 
 	form := &confirmation{
 		Title: verb + " request", Area: "Approvals", Button: verb, Back: v.To("approval", "id", r.GetApprovalId()),
-		Text: row.Summary + ", requested by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "an unknown user") + ".",
+		Text:   row.Summary + ", requested by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "an unknown user") + ".",
+		Fields: []field{{Name: "seen", Value: v.argOr("seen", strconv.FormatUint(r.GetVersion(), 10)), Hidden: true}},
 	}
 
 	customer, err := v.requestCustomer(r)
@@ -161,7 +163,7 @@ func (v *visit) confirmApprove() (*confirmation, error) {
 	}
 	reason := reasonField(v, "Saved with the request")
 	reason.Optional = true
-	form.Fields = []field{reason}
+	form.Fields = append(form.Fields, reason)
 	switch r.GetOperation() {
 	case cofferv1.ApprovalOperation_APPROVAL_OPERATION_UNSPECIFIED, cofferv1.ApprovalOperation_APPROVAL_OPERATION_LIMIT,
 		cofferv1.ApprovalOperation_APPROVAL_OPERATION_CHANNEL, cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT:
@@ -189,22 +191,23 @@ func (v *visit) approve() (string, error) {
 	return v.successURL(err, "approval", "id", v.arg("id"), "unconfirmed", unconfirmed(res.GetRegions()))
 }
 
-// blocksProposer reports whether the user must withdraw a rejected request in order to ask again.
-func (v *visit) blocksProposer(r *cofferv1.Approval) bool {
-	isUser := func(proposer string) bool {
-		person, _, _ := strings.Cut(proposer, "/") // an API key proposes as PERSON/KEY
-		return person == auth.HolderIn(v.ctx)
-	}
+// isUser reports whether a name in a request is the user's.
+func (v *visit) isUser(name string) bool {
+	person, _, _ := strings.Cut(name, "/") // an API key acts as PERSON/KEY
+	return person == auth.HolderIn(v.ctx)
+}
 
+// blocksProposer reports whether a proposer must withdraw a rejected request in order to ask again.
+func (v *visit) blocksProposer(r *cofferv1.Approval) bool {
 	isRejected := r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_REJECTED
-	return isRejected && r.GetExpireTime().AsTime().After(v.now) && slices.ContainsFunc(r.GetProposers(), isUser)
+	return isRejected && r.GetExpireTime().AsTime().After(v.now)
 }
 
 func (v *visit) confirmWithdraw() (*confirmation, error) {
 	form, _, err := v.approvalForm("Withdraw")
 	if err == nil {
 		form.Text += " Once it is withdrawn, you can ask for the same again."
-		form.Fields = []field{reasonField(v, "Saved with the request")}
+		form.Fields = append(form.Fields, reasonField(v, "Saved with the request"))
 	}
 	return form, err
 }
@@ -212,7 +215,7 @@ func (v *visit) confirmWithdraw() (*confirmation, error) {
 func (v *visit) confirmReject() (*confirmation, error) {
 	form, _, err := v.approvalForm("Reject")
 	if err == nil {
-		form.Danger, form.Fields = true, []field{reasonField(v, "Shown to the requester")}
+		form.Danger, form.Fields = true, append(form.Fields, reasonField(v, "Shown to the requester"))
 	}
 	return form, err
 }

@@ -2,7 +2,9 @@ package console_test
 
 import (
 	"context"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -66,10 +68,70 @@ func refreshState(t *testing.T, ctx context.Context) { //nolint:revive // t come
 
 	u.eval(`String(document.querySelector('.menu').open = true)`)
 	o.do("operator", `BudgetService/FreezeBudget {"budget":"SALE","idempotency_key":"f"}`)
-	wantState("frozen")
+	u.refreshUntil("This page has changed since it was loaded.")
 	if got := u.eval(`String(document.querySelector('.menu').open)`); got != "true" {
 		t.Error("the refresh has closed the menu")
 	}
+
+	u.eval(`String(document.querySelector('.menu').open = false)`)
+	wantState("frozen")
+	u.overlooks("This page has changed")
+}
+
+// refreshUntil makes the page poll at once, and waits for a phrase.
+func (u *user) refreshUntil(phrase string) {
+	u.Helper()
+	u.eval(`String(document.dispatchEvent(new Event('visibilitychange')))`)
+	for deadline := time.Now().Add(time.Minute); !strings.Contains(u.text(), phrase); {
+		if time.Now().After(deadline) {
+			u.Fatalf("the page does not show %q:\n%s", phrase, u.text())
+		}
+	}
+}
+
+func (u *user) overlooks(phrase string) {
+	u.Helper()
+	if text := u.text(); strings.Contains(text, phrase) {
+		u.Errorf("the page shows %q:\n%s", phrase, text)
+	}
+}
+
+// twoColleagues leaves an order open while a colleague pays out what it owes, and then while its node is down.
+func twoColleagues(t *testing.T, ctx context.Context) { //nolint:revive // t comes first in tests
+	w := newWorld(t, access.Operator, access.Support)
+	node := w.node(t)
+	var isDown atomic.Bool
+	s := newTill(w, serve(t, http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+		if isDown.Load() {
+			rw.WriteHeader(http.StatusBadGateway)
+			return
+		}
+		node.ServeHTTP(rw, r)
+	})))
+	s.sellLined()
+	s.returnSock()
+
+	u := &user{T: t, ctx: ctx, w: w, at: s.at}
+	do(t, ctx, chromedp.EmulateViewport(380, 500), chromedp.Navigate(u.at+"/login"))
+	u.login("support")
+	do(t, ctx, chromedp.Navigate(u.at+"/"+linedPage))
+	u.sees("is still owed", "Record payout…", "As of ")
+
+	const place = `[document.querySelector('.technical').open, document.activeElement.textContent, scrollY].join()`
+	u.eval(`String((d => { d.open = true; d.querySelector('summary').focus(); scrollTo(0, 200) })(document.querySelector('.technical')))`)
+	before := u.eval(place)
+
+	s.as(t, "operator").perform(linedPage, "payout", "payment", "pi_9", "refund", "re_colleague")
+	u.refreshUntil("re_colleague")
+	u.overlooks("is still owed")
+	u.overlooks("Record payout…")
+	if after := u.eval(place); after != before {
+		t.Errorf("the details, the focus and the scroll position are %s, want %s", after, before)
+	}
+
+	isDown.Store(true)
+	u.refreshUntil("This page cannot be refreshed, and may be out of date.")
+	u.looksRight("order-old")
 }
 
 // backAfterAPreview confirms a form that has a reason, and goes back.

@@ -78,6 +78,7 @@ func TestBrowser(t *testing.T) {
 		{"collections", collectAnInvoice},
 		{"twice", askTwice},
 		{"refresh", refreshState},
+		{"colleagues", twoColleagues},
 		{"back", backAfterAPreview},
 	} {
 		t.Run(part.name, func(t *testing.T) {
@@ -139,7 +140,7 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 		"report?from=2026-03&kind=revenue", "sell-card", "goodwill?id=c-17", "merge-wallet?id=acme", "move-credits?id=acme", "undo-void?id=acme", "redeem-code?id=acme", "replace-card?id=acme", "export", "zone",
 		"change-code?id=" + w.codeID, "search?q=HELLO",
 		"create-campaign?offer=bundle&via=shared", newSpring + "offer=shop&via=automatic", strings.Replace(promotion, "TENOFF", "WINTER", 1), "budget?id=TENOFF", "add-codes?id=TENOFF",
-		"change-discount?id=TENOFF", "change-discount?id=TENOFF&offer=choose", "change-discount?id=TENOFF&percent=15&except=sale&only=shoes&automatic=yes&version=1&reason=r",
+		"change-discount?id=TENOFF", "change-discount?id=TENOFF&offer=choose", "change-discount?id=TENOFF&percent=15&except=sale&only=shoes&automatic=yes&reason=r",
 		"order?id=short", "order?id=basket", "release-order?id=o-4", "search?q=ana@example.com",
 		pricedPage, "try-cart", "try-cart?currency=BRL&item1=shoes&each1=60&each2=15&tags2=sale&codes=NONE&offer=amount&shown=amount&off=5",
 		"cards", linedPage, "orders", "customer?id=c-55", "owing", "return?id=lined", "return?id=lined&reason=r&" + sockUnits + "=1", "payout?id=lined", "store-credit?order=lined",

@@ -174,7 +174,8 @@ func TestOverdueCollectionIsExtendedAndWrittenOff(t *testing.T) {
 
 	form := b.open("collect-by?id=invoice")
 	for day, want := range map[string]string{
-		"": "Enter the last day", "2026-03-14": "Enter a day after 14 March", "2026-03-15": "will be overdue", "2028-01-01": "is too late",
+		"": "Enter the last day", "2026-03-13": "Enter a day after 14 March", "2026-03-14": "would leave the order as it is",
+		"2026-03-15": "will be overdue", "2028-01-01": "is too late",
 	} {
 		b.preview(form, "until", day).has(t, want)
 	}

@@ -147,7 +147,7 @@ func TestActions(t *testing.T) {
 		{"grant?id=acme", []string{"amount", "7", "days", "30", "kinds", "gpu, night", "priority", "5", "reason", "a gift"}, []string{"The credits were granted.", "a gift (operator)", "gpu, night"}},
 		{"grant?id=acme", []string{"amount", "3", "days", "40", "notice", "30", "reason", "a voucher"}, []string{"The credits were granted.", "a voucher (operator)"}},
 		{"wallet-debt?id=acme", []string{"amount", "300", "settle", "the debt cap", "reason", "long tasks"}, []string{"The debt policy was saved.", "settlements may owe up to 300"}},
-		{"wallet-debt?id=acme", []string{"settle", "the debt cap", "reason", "trusted"}, []string{"The debt policy was saved.", "settlements may owe any amount"}},
+		{"wallet-debt?id=acme", []string{"amount", "", "settle", "the debt cap", "reason", "trusted"}, []string{"The debt policy was saved.", "settlements may owe any amount"}},
 		{"refund-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it crashed"}, []string{"The charge was refunded.", "Failed: refunded 20 CREDIT", "it crashed (operator)"}},
 		{"reclaim-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it did not"}, []string{"The amount was charged again.", "it did not (operator)"}},
 		{"release-job?id=j-2&benefit=$job&attempt=1", []string{"reason", "it never ran"}, []string{"The hold was released.", "Released 30 CREDIT", "it never ran (operator)"}},
@@ -223,7 +223,7 @@ func TestPreviews(t *testing.T) {
 	w.populate(at)
 	b := newBrowser(t, at)
 	before := len(w.rows())
-	version := b.open("update?id=SPRING").field("version")
+	seen := b.open("update?id=SPRING").field("subject")
 	for ask, says := range map[string][]string{
 		"repair-case?id=ORPHAN_HOLD%2Fo-4%2Fcoupon":                 {"The suggested repair is to release order o-4, which holds 12.50 BRL"},
 		"fund?id=SPRING&amount=5&reason=r":                          {"Available in SPRING", "952.50 BRL", "957.50 BRL", "Funded", "1,005.00 BRL", "Add 5.00 BRL"},
@@ -239,11 +239,11 @@ func TestPreviews(t *testing.T) {
 		"release?id=o-3&benefit=coupon&attempt=1":                   {"Held", "12.50 BRL", "0.00 BRL", "965.00 BRL"},
 		"resolve?id=o-0&benefit=coupon&attempt=1&command=reserve":   {"The request took effect, and stands."},
 		"resolve?id=o-0&benefit=coupon&attempt=1&command=commit":    {"The request has not taken effect. Resolving voids it."},
-		"freeze?id=SPRING":                                                        {"State", "open", "frozen"},
-		"reshard?id=SPRING&buckets=3&reason=r":                                    {"Buckets", "<b>3</b>"},
-		"reshard?id=SPRING&buckets=2&reason=r":                                    {">Preview<", "alert"},
-		"update?id=SPRING&name=Sale&late=is+refused&reason=r&version=" + version:  {"A payment after the hold expires", "opens a case for review", "<b>Sale</b>"},
-		"update?id=SPRING&name=Sale&late=is+refused&reason=r&version=1" + version: {">Preview<", "alert"},
+		"freeze?id=SPRING":                                                     {"State", "open", "frozen"},
+		"reshard?id=SPRING&buckets=3&reason=r":                                 {"Buckets", "<b>3</b>"},
+		"reshard?id=SPRING&buckets=2&reason=r":                                 {">Preview<", "alert"},
+		"update?id=SPRING&name=Sale&late=is+refused&reason=r&subject=" + seen:  {"A payment after the hold expires", "opens a case for review", "<b>Sale</b>"},
+		"update?id=SPRING&name=Sale&late=is+refused&reason=r&subject=1" + seen: {">Preview<", "alert"},
 	} {
 		b.open(ask).has(t, says...)
 	}

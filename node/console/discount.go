@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -127,29 +126,6 @@ func (v *visit) optionalAmountArg(name, label, currency string) (int64, error) {
 	return minor, err
 }
 
-func (v *visit) editedDiscount() bool {
-	return slices.ContainsFunc(v.discountFields("", nil), func(f field) bool { return v.edited(f.Name) })
-}
-
-// discountVersion returns the hidden field that identifies the payload which a form has shown.
-func discountVersion(payload string) field {
-	return field{Name: "discount_version", Value: fmt.Sprintf("%.8x", sha256.Sum256([]byte(payload))), Hidden: true}
-}
-
-// changedPayload returns the payload that is to replace the current one.
-//
-// A discount is saved as a whole. If somebody has lowered the cap from 30 to 10 since the form was opened, a new minimum
-// would bring the 30 back, so the form is refused.
-func (v *visit) changedPayload(current string, b *cofferv1.Budget) (string, error) {
-	payload, err := v.payloadArg(b.GetCurrency())
-	if err != nil || payload == current { // a form may be sent twice
-		return payload, err
-	}
-
-	version := discountVersion(current)
-	if stale := v.r.Form.Has(version.Name) && v.arg(version.Name) != version.Value; stale {
-		now := cmp.Or(discountText(current, b), "none")
-		return "", formError("Somebody has changed the discount since you opened this form. It is now: " + now + ". Go back to the code, and choose Change again.")
-	}
-	return payload, nil
+func (v *visit) editedDiscount(payload string, b *cofferv1.Budget) bool {
+	return slices.ContainsFunc(v.discountFields(payload, b), func(f field) bool { return v.edited(f.Name, f.Value) })
 }

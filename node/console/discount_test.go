@@ -102,10 +102,12 @@ func TestStaleFormKeepsANewerDiscount(t *testing.T) {
 	form, otherMinimum, lowerCap := b.open(change), b.open(change+"&percent=20&cap=30&minimum=50"), b.open(change+"&percent=20&cap=10")
 
 	b.fill(lowerCap)
-	b.fill(otherMinimum).has(t, "Somebody has changed the discount", "20% off, up to 10.00 BRL")
+	today := b.fill(otherMinimum)
+	today.has(t, "The code has changed since you opened this form.", "20% off, up to 10.00 BRL")
 	o.wantPayload("SAVE", capped)
 
-	o.wantHidden("a form that is sent again", b.fill(lowerCap).body, "Somebody has changed")
-	b.fill(form, "uses", "9").has(t, "0 of 9")
+	b.fill(lowerCap).has(t, "The code was changed.")
+	b.preview(form, "uses", "9").has(t, "The code has changed")
+	b.fill(today, "uses", "9").has(t, "0 of 9")
 	o.wantPayload("SAVE", capped)
 }

@@ -4,7 +4,7 @@
 //	browser ──▶ Console ── authenticate ──▶ rpc.Server.Person (session and current token)
 //	               ├─ GET a page     ──▶ calls    ──▶ html/template
 //	               ├─ GET an action  ──▶ Preview  ──▶ confirmation page
-//	               └─ POST an action ──▶ one call ──▶ redirect
+//	               └─ POST an action ──▶ check of its subject ──▶ one call ──▶ redirect
 //
 // Design decisions:
 //
@@ -18,12 +18,17 @@
 //   - A form carries its idempotency key and an HMAC of that key under the cookie's secret. Nodes keep no form state,
 //     so any node accepts any form, even after a restart. Submitting twice takes effect once. The exception is
 //     a key's new token, which the node remembers for half a minute, so that a double click does not lose it.
+//   - A form opens with its subject's current values, and carries a fingerprint of the facts that its decision rests on.
+//     Its preview and its submission read the subject again, and do nothing if it has changed. The request then has the
+//     version or expected value of that read, where the API takes one. A subject that already has the form's effect lets
+//     the form pass, so that a retry is reported as done. A form that would change nothing says so.
 //   - A reason, and the customer of a new goodwill wallet, may be personal data. They go straight to package privacy,
 //     and the command carries only a reference.
 //   - Cookies are SameSite=Strict, so a cross-site link arrives without one. The response is a page that redirects to
 //     /login. The browser's request for /login is same-site, so it carries the cookie.
-//   - Live sections are polled every few seconds while the tab is visible. They are not streamed, because one stream
-//     per tab would exhaust the browser's six HTTP/1.1 connections per server.
+//   - A visible page is polled every few seconds, and its main part is replaced as a whole. If that is too costly, fails or
+//     would disturb the user, the page says that it is old. Pages are not streamed, because one stream per tab would
+//     exhaust the browser's six HTTP/1.1 connections per server.
 //   - A campaign is a budget with its limits and codes; the server has no such object. Launching one takes several
 //     idempotent calls, with the funding last, so submitting the form again completes an interrupted launch.
 //   - The user's time zone is stored in a separate cookie. Forms with dates carry their zone, so a shared URL means

@@ -16,3 +16,6 @@ func Actions() map[string]string {
 	}
 	return out
 }
+
+// HasSubject reports whether an action's form is checked against its subject.
+func HasSubject(path string) bool { return subjectReaders[path] != nil }

@@ -42,6 +42,18 @@ func (v *visit) restoreValues(fields []field) {
 	}
 }
 
+// valuesOf returns the values of fields by name.
+func valuesOf(fields []field) map[string]string {
+	values := map[string]string{}
+	for _, f := range fields {
+		values[f.Name] = f.Value
+	}
+	return values
+}
+
+// edited reports whether the request has another value for a field than the one that the form opens with.
+func (v *visit) edited(name, shown string) bool { return v.r.Form.Has(name) && v.arg(name) != shown }
+
 // checkedValue is the value of a checked checkbox. The value of any other is empty.
 const checkedValue = "yes"
 

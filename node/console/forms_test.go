@@ -43,7 +43,7 @@ func TestForms(t *testing.T) {
 			t.Errorf("token %s: status %d", name, status)
 		}
 	}
-	change := b.open("update?id=SPRING&version=" + b.open("update?id=SPRING").field("version") + "&name=Sale&late=is+refused&reason=r")
+	change := b.open("update?id=SPRING&name=Sale&late=is+refused&reason=r")
 	for range 2 {
 		b.fill(change).has(t, "The changes were saved.")
 	}

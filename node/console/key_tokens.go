@@ -22,7 +22,7 @@ type issuedToken struct {
 // showToken calls issue once for the submitted form. It shows the token in the response, because a token must not be part
 // of a URL.
 func (v *visit) showToken(issue func(context.Context) (any, error)) (string, error) {
-	submission := sha256.Sum256([]byte(v.secret + " " + v.Tenant + " " + v.Path() + " " + v.r.Form.Encode()))
+	submission := v.submission()
 	stored, isRepeated := v.newTokens.LoadOrStore(submission, &issuedToken{done: make(chan struct{})})
 	token, _ := stored.(*issuedToken)
 
@@ -46,4 +46,9 @@ func (v *visit) showToken(issue func(context.Context) (any, error)) (string, err
 		v.render(&page{Title: "New token", Area: keysArea, Name: "token", Data: token.response})
 	}
 	return "", token.err
+}
+
+// submission identifies the submitted form with its values.
+func (v *visit) submission() [sha256.Size]byte {
+	return sha256.Sum256([]byte(v.secret + " " + v.Tenant + " " + v.Path() + " " + v.r.Form.Encode()))
 }

@@ -194,7 +194,7 @@ func TestPreviewNamesTheCampaignsThatCompete(t *testing.T) {
 	post.has(t, "Competes for shipping with", "POST (free shipping (automatic))")
 	post.lacks(t, "Competes for goods")
 
-	b.open("change-discount?id=BOOKS&offer=percent&percent=35&only=books&reason=more&version=0").has(t, "LATER (", "FLYER (")
+	b.open("change-discount?id=BOOKS&offer=percent&percent=35&only=books&reason=more").has(t, "LATER (", "FLYER (")
 }
 
 func TestFormKeepsEveryTermThatItDoesNotChange(t *testing.T) {
@@ -328,7 +328,7 @@ func TestStaleFormKeepsACampaignsDiscount(t *testing.T) {
 		b.fill(lower).has(t, "The discount was saved.")
 	}
 
-	b.fill(stale).has(t, "Somebody has changed the campaign", "now: 5% off")
+	b.fill(stale).has(t, "The campaign has changed since you opened this form.", "now 5% off")
 	o.wantDue(10000, "SAVE")
 }
 

@@ -4,6 +4,7 @@ package console
 const (
 	repeatedRefund  = "repeated-refund"
 	repeatedPayment = "repeated-payment"
+	repeatedRepair  = "repeated-repair"
 	repairsPending  = "repairs-pending"
 	undoneInPart    = "undone-in-part"
 	gaveGoodwill    = "gave-goodwill"
@@ -13,6 +14,7 @@ const (
 var otherOutcomes = map[string]string{
 	repeatedRefund:  "The order already has this refund ID, so nothing was added.",
 	repeatedPayment: "The order already has this payment ID, so nothing was added.",
+	repeatedRepair:  "The discrepancy is gone, so nothing is left to repair.",
 	repairsPending:  "The repairs that need approval are waiting for it. Their cases stay open until then.",
 	undoneInPart:    "It is undone only in part: some of its value could not be taken back.",
 	gaveGoodwill:    "The goodwill was recorded.",

@@ -74,6 +74,10 @@ func (v *visit) confirmSettlePayment() (*confirmation, error) {
 }
 
 func (v *visit) settlePayment() (string, error) {
+	if v.arg("result") == "" {
+		return "", formError("Choose the outcome.")
+	}
+
 	id := v.arg("id")
 	result := cofferv1.PaymentResult(cofferv1.PaymentResult_value["PAYMENT_RESULT_"+strings.ToUpper(v.arg("result"))])
 	_, err := v.payments.SettlePayment(v.ctx, &cofferv1.SettlePaymentRequest{PaymentId: id, Result: result, Reason: v.arg("reason")})

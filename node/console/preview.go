@@ -54,6 +54,9 @@ func (v *visit) withTwoSteps(form *confirmation, check func() error) *confirmati
 	if v.r.Form.Has("edit") || !slices.ContainsFunc(form.Fields, func(f field) bool { return v.r.Form.Has(f.Name) }) {
 		return form
 	}
+	if v.subject.unchanged {
+		check = v.subject.unchangedError
+	}
 	if err := check(); err != nil {
 		form.Error = new(userErrorOf(err))
 		return form

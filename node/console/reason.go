@@ -72,6 +72,16 @@ func (v *visit) attributedReason() (string, error) {
 	return r.Reference(), v.storeError(v.server.Privacy().KeepReason(v.ctx, r))
 }
 
+// wasSent reports whether the submitted form has been sent before, which has stored its reason. Its idempotency key then
+// makes the API repeat the first response.
+func (v *visit) wasSent() (bool, error) {
+	if !v.submitting {
+		return false, nil
+	}
+	stored, err := v.server.Privacy().Reason(v.ctx, v.Tenant, v.reason().ID)
+	return stored != nil, v.storeError(err)
+}
+
 // formKeySuffix matches the ID at the end of an attributed reason.
 var formKeySuffix = regexp.MustCompile(`, [A-Z2-7]{13}\)$`)
 

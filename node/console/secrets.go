@@ -25,6 +25,9 @@ func (v *visit) showForm() {
 	}
 	form.Del("form") // the Edit button also sends the preview's token
 
+	fingerprint := form.Get(fingerprintField) // it is not typed, and may look like a code
+	form.Del(fingerprintField)
+
 	var before url.Values
 	if from, err := url.Parse(v.r.Referer()); err == nil {
 		before = from.Query()
@@ -42,6 +45,10 @@ func (v *visit) showForm() {
 		}
 	}
 	v.Tenant = coupon.MaskLikely(v.Tenant) // a mistyped tenant has no codes to look up
+
+	if fingerprint != "" {
+		form.Set(fingerprintField, fingerprint)
+	}
 
 	if a, ok := actions[name]; ok && form.Has("reason") {
 		v.confirmInPlace(a, name, form)

@@ -3,8 +3,6 @@ package console_test
 import (
 	"fmt"
 	"net/url"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -105,26 +103,6 @@ func TestCardEndsWithItsLastDay(t *testing.T) {
 		b := o.browserOf(t, "support")
 		for _, path := range []string{"wallet?id=" + wallet, "code?id=" + res.GetWallet().GetCard().GetCodeId(), fmt.Sprint("cards?suffix=K7P", i+2)} {
 			b.open(path).text().has(t, test.want)
-		}
-	}
-}
-
-func TestPagesThatRefreshTheirFiguresRefreshTheirState(t *testing.T) {
-	t.Parallel()
-	files, err := filepath.Glob("pages/*.html")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("%d pages, %v", len(files), err)
-	}
-
-	titleWithState := regexp.MustCompile(`<div class="title".*\{\{state .*`)
-	for _, name := range files {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		title := titleWithState.FindString(string(text))
-		if title != "" && strings.Contains(string(text), "data-live") && !strings.Contains(title, `id="title" data-live`) {
-			t.Errorf("%s keeps its old state: %s", name, title)
 		}
 	}
 }

@@ -35,6 +35,8 @@ type visit struct {
 	key string
 	// submitting is set while an action is performed, as opposed to previewed.
 	submitting bool
+	// subject is what the request's form is about.
+	subject subject
 	// cards caches the results of Card by wallet.
 	cards sync.Map
 	// Tenant is the tenant whose data is shown.
@@ -181,6 +183,25 @@ type frame struct {
 	*visit
 	*page
 }
+
+// Neither kind of template is polled.
+var (
+	// formPages are checked when they are submitted, or show the outcome of a form.
+	formPages = []string{"confirmation", "import", "export", "error", "token"}
+	// costlyPages read too much, or reveal codes.
+	costlyPages = []string{"try-cart", "search", "codes", "report", "proof", "long-replay"}
+)
+
+// Ages reports whether the page can be loaded again, so that the script says when it is old.
+func (f frame) Ages() bool {
+	return f.r.Method == http.MethodGet && !slices.Contains(formPages, f.Name)
+}
+
+// Refreshes reports whether the script also keeps the page up to date.
+func (f frame) Refreshes() bool { return f.Ages() && !slices.Contains(costlyPages, f.Name) }
+
+// Moment returns the time at which the page was read.
+func (f frame) Moment() string { return f.now.In(f.zone).Format("2 Jan 15:04:05") }
 
 // Restricted reports whether the user has a key that covers only some campaigns and wallets. Everybody else who may list
 // campaigns may also list limits.

@@ -41,7 +41,6 @@ func TestMistakesAreExplained(t *testing.T) {
 	b := newBrowser(t, serve(t, w.node(t)))
 	w.populate(b.at)
 	b.login(w.tokens["operator"], "")
-	version := "&reason=r&version=" + b.open("update?id=WELCOME").field("version")
 	for path, want := range map[string]string{
 		"create-campaign?offer=shop&id=A&amount=10,000.00&currency=BRL": "without thousands separators",
 		"create-campaign?offer=shop&id=A&amount=10.00&currency=":        "Enter a currency",
@@ -50,9 +49,9 @@ func TestMistakesAreExplained(t *testing.T) {
 		"create-limit?id=&max=5":                                        "must not be empty",
 		"defund?id=SPRING&amount=5000&reason=r":                         "<b>Not enough funds.</b>",
 		"grant?id=acme&amount=5&priority=5000&reason=r":                 "allowed: 0 to 1000",
-		"update?id=WELCOME&spent=150" + version:                         "</b> Spent percent 150",
-		"attach-limit?id=WELCOME&limit=once" + version:                  "is already attached",
-		"attach-limit?id=WELCOME&limit=none" + version:                  "<b>Limit not found.</b>",
+		"update?id=WELCOME&spent=150&reason=r":                          "</b> Spent percent 150",
+		"attach-limit?id=WELCOME&limit=once&reason=r":                   "is already attached",
+		"attach-limit?id=WELCOME&limit=none&reason=r":                   "<b>Limit not found.</b>",
 	} {
 		p := b.open(path)
 		p.has(t, want, ">Preview<")

@@ -1,50 +1,125 @@
 // Optional enhancements. Every page works without this script.
 
-// Sections with data-live are refreshed every few seconds while the page is visible, unless they
-// contain the focus, the selection or an open menu.
+// A page belongs to one moment. Its main part is replaced as a whole every few seconds, or else it says that it is old.
 const interval = 5000
-const parts = [...document.querySelectorAll('[data-live]')]
+const oldAfter = 60000
+const main = document.querySelector('main')
+const moment = document.getElementById('moment')
+const notice = document.getElementById('old')
 
-function busy(part) {
-  const selection = document.getSelection()
-  return part.contains(document.activeElement) || part.querySelector('.menu[open]') ||
-    (selection && !selection.isCollapsed && part.contains(selection.anchorNode))
+// The message of the action that led here stays, although the server sends it only once.
+const flash = main.querySelector(':scope > .flash[role=status]')
+
+function contentOf(part) {
+  const copy = part.cloneNode(true)
+  copy.querySelector(':scope > .flash[role=status]')?.remove()
+  return copy.innerHTML.trim()
 }
 
-async function refresh() {
-  if (document.hidden) return
-  let ok = false
+let shown = contentOf(main)
+
+function sayOld(why) {
+  if (notice.textContent.startsWith(why)) return
+  const reload = Object.assign(document.createElement('a'), { href: '', textContent: 'Reload' })
+  notice.replaceChildren(why + ' ', reload)
+}
+
+// A replacement would lose what the user has typed or selected, or move a menu's items under the pointer.
+function isBusy() {
+  const selection = document.getSelection()
+  const isSelecting = selection && !selection.isCollapsed && main.contains(selection.anchorNode)
+  const hasTyped = [...main.querySelectorAll('input, textarea')].some(field => field.value !== field.defaultValue)
+  return isSelecting || hasTyped || hasChosen || main.querySelector('input:focus, select:focus, textarea:focus, .menu[open]')
+}
+
+let hasChosen = false
+main.addEventListener('change', event => { hasChosen ||= event.target.matches('select, [type=checkbox], [type=radio]') })
+
+// Returns the elements that match a selector, each under a name that it will also have in the next version of the page.
+function named(selector) {
+  const elements = new Map()
+  for (const element of main.querySelectorAll(selector)) {
+    const label = element.getAttribute('href') ?? element.ariaLabel ?? element.querySelector('summary, th')?.textContent ?? element.textContent
+    let name = element.tagName + label
+    while (elements.has(name)) name += '+'
+    elements.set(name, element)
+  }
+  return elements
+}
+
+// Replaces the main part, and keeps open details, the focus and scroll positions.
+function replaceMain(next) {
+  const stateful = 'a, button, summary, details, .card'
+  const before = [...named(stateful)].map(([name, e]) => ({ name, open: e.open, left: e.scrollLeft, focused: e === document.activeElement }))
+  const { scrollX, scrollY } = window
+
+  next.querySelector(':scope > .flash[role=status]')?.remove()
+  main.replaceChildren(...(flash ? [flash] : []), ...next.childNodes)
+  copyable(main)
+
+  const after = named(stateful)
+  for (const { name, open, left, focused } of before) {
+    const element = after.get(name)
+    if (!element) continue
+    if (element.tagName === 'DETAILS') element.open = open
+    if (left) element.scrollLeft = left
+    if (focused) element.focus({ preventScroll: true })
+  }
+  window.scrollTo(scrollX, scrollY)
+}
+
+// Returns the page as it is now, or null if the node does not send it. The next poll may reach another node.
+async function fetchPage() {
   try {
     const response = await fetch(location.href, { cache: 'no-store', signal: AbortSignal.timeout(2 * interval) })
     if (response.status === 401) location.reload() // the session has ended, and the login leads back here
-    if (response.ok) {
-      const next = new DOMParser().parseFromString(await response.text(), 'text/html')
-      for (const part of parts) {
-        const now = next.getElementById(part.id)
-        if (now && !busy(part) && part.innerHTML !== now.innerHTML) {
-          part.replaceChildren(...now.childNodes)
-          copyable(part)
-        } else if (now && part.id === 'title') { // its state must not fall behind the figures
-          const state = now.querySelector('.state')
-          if (state) part.querySelector('.state')?.replaceWith(state)
-        }
-      }
-      ok = true
-    }
-  } catch { /* the node is unreachable; the next poll may reach another */ }
-  document.body.classList.toggle('stale', !ok)
+    return response.ok ? new DOMParser().parseFromString(await response.text(), 'text/html') : null
+  } catch {
+    return null
+  }
 }
 
-// Slow pages are polled less often.
-async function live() {
+let latestPoll = 0
+
+async function refresh() {
+  if (document.hidden) return
+  const poll = ++latestPoll
+  const page = await fetchPage()
+  if (poll !== latestPoll) return
+
+  const next = page?.querySelector('main[data-refresh]')
+  if (!next) return sayOld('This page cannot be refreshed, and may be out of date.')
+
+  const content = contentOf(next)
+  if (content !== shown) {
+    if (isBusy()) return sayOld('This page has changed since it was loaded.')
+    replaceMain(next)
+    shown = content
+  }
+  moment.textContent = page.getElementById('moment').textContent
+  notice.replaceChildren()
+}
+
+// Slow pages are polled less often, and say so once they are old.
+async function poll() {
   const start = performance.now()
   await refresh()
-  setTimeout(live, Math.max(interval, 50 * (performance.now() - start)))
+
+  const pause = Math.max(interval, 50 * (performance.now() - start))
+  if (pause > oldAfter) setTimeout(sayAged, oldAfter)
+  setTimeout(poll, pause)
 }
 
-if (parts.length) {
-  setTimeout(live, interval)
+function sayAged() {
+  if (!notice.textContent) sayOld('This page is more than a minute old.')
+}
+
+// A form is checked when it is submitted. The answer to a POST, such as a new token, cannot be loaded again.
+if (main.hasAttribute('data-refresh')) {
+  setTimeout(poll, interval)
   document.addEventListener('visibilitychange', refresh)
+} else if (main.hasAttribute('data-ages')) {
+  setTimeout(sayAged, oldAfter)
 }
 
 // On a phone, the navigation scrolls horizontally.

@@ -9,7 +9,7 @@ func TestStaleFormsOfAnOrderAreRefused(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
 	s.sellLined()
-	const changed = "The order has changed since your preview"
+	const changed = "The order has changed since you opened this form."
 
 	sock := b.preview(b.open("return?id=lined"), sockUnits, "1", "reason", "torn")
 	s.returnSock()
@@ -43,7 +43,7 @@ func TestStaleStoreCreditIsRefused(t *testing.T) {
 	for range 2 {
 		b.fill(first).has(t, "The store credit was given.")
 	}
-	b.fill(second).has(t, "The order has changed since your preview")
+	b.fill(second).has(t, "The order has changed since you opened this form.")
 	b.open(linedPage).has(t, "Owed</dt><dd>5.00")
 }
 
@@ -55,7 +55,7 @@ func TestStaleCollectionIsRefused(t *testing.T) {
 
 	preview := b.preview(b.open("collect?id=invoice"), "payment", "r-1", "amount", "40")
 	s.collect("courier", 4000)
-	b.fill(preview).has(t, "The order has changed since your preview")
+	b.fill(preview).has(t, "The order has changed since you opened this form.")
 	b.open(invoicePage).has(t, "To collect</dt><dd>50.00")
 }
 

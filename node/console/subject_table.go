@@ -1,0 +1,77 @@
+package console
+
+// subjectReaders holds the function that reads each action's subject, by the action's path. The table in
+// subject_rows_test.go says why the other actions have none.
+var subjectReaders = map[string]func(*visit) (subject, error){
+	"fund":            (*visit).fundsSubject,
+	"defund":          (*visit).fundsSubject,
+	"close":           (*visit).stateSubject,
+	"freeze":          (*visit).stateSubject,
+	"unfreeze":        (*visit).stateSubject,
+	"update":          (*visit).settingsSubject,
+	"reshard":         (*visit).bucketsSubject,
+	"change-discount": (*visit).discountSubject,
+	"attach-limit":    (*visit).attachedLimitsSubject,
+	"detach-limit":    (*visit).attachedLimitsSubject,
+	"add-codes":       (*visit).newCodesSubject,
+	"issue-code":      (*visit).newCodesSubject,
+
+	"grant":           (*visit).stateSubject,
+	"freeze-wallet":   (*visit).stateSubject,
+	"unfreeze-wallet": (*visit).stateSubject,
+	"merge-wallet":    (*visit).stateSubject,
+	"move-credits":    (*visit).stateSubject,
+	"redeem-code":     (*visit).stateSubject,
+	"take-back":       (*visit).fundsSubject,
+	"undo-void":       (*visit).fundsSubject,
+	"wallet-debt":     (*visit).debtSubject,
+	"wallet-alert":    (*visit).alertSubject,
+	"replace-card":    (*visit).cardSubject,
+	"extend-card":     (*visit).cardEndSubject,
+
+	"change-limit":     (*visit).maximumSubject,
+	"pause-limit":      (*visit).limitPauseSubject,
+	"resume-limit":     (*visit).limitPauseSubject,
+	"limit-alerts":     (*visit).limitAlertsSubject,
+	"set-exception":    (*visit).exceptionsSubject,
+	"remove-exception": (*visit).exceptionsSubject,
+	"extra-use":        (*visit).allowanceSubject,
+
+	"change-code":  (*visit).codeTermsSubject,
+	"pause-code":   (*visit).codePauseSubject,
+	"resume-code":  (*visit).codePauseSubject,
+	"revoke-code":  (*visit).revocationSubject,
+	"change-batch": (*visit).batchSubject,
+
+	returnPath:         (*visit).returnSubject,
+	payoutPath:         (*visit).payoutSubject,
+	"store-credit":     (*visit).storeCreditSubject,
+	undoRefundPath:     (*visit).undoRefundSubject,
+	releaseOrderPath:   (*visit).cartSubject,
+	collectPath:        (*visit).collectionSubject,
+	collectByPath:      (*visit).collectBySubject,
+	undoCollectionPath: (*visit).undoCollectionSubject,
+
+	"refund":      (*visit).reservationSubject,
+	"release":     (*visit).reservationSubject,
+	"reclaim":     (*visit).reservationSubject,
+	"refund-job":  (*visit).reservationSubject,
+	"reclaim-job": (*visit).reservationSubject,
+	"release-job": (*visit).reservationSubject,
+
+	"repair-case":       (*visit).repairSubject,
+	"close-case":        (*visit).caseSubject,
+	"write-off":         (*visit).caseSubject,
+	"accept-difference": (*visit).caseSubject,
+	"settle-payment":    (*visit).paymentSubject,
+
+	"approve":  (*visit).requestSubject,
+	"reject":   (*visit).requestSubject,
+	"withdraw": (*visit).requestSubject,
+
+	"pause":           (*visit).sinkSubject,
+	"resume":          (*visit).sinkSubject,
+	"compensate-saga": (*visit).sagaSubject,
+	"stop-saga":       (*visit).sagaSubject,
+	"rotate-key":      (*visit).keySubject,
+}
