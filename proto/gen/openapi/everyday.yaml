@@ -145,6 +145,9 @@ components:
           $ref: '#/components/schemas/BudgetAlerts'
         availability:
           $ref: '#/components/schemas/Availability'
+        availability_note:
+          description: An English sentence that says what the campaign lacks, such as funds, uses or codes. An open campaign has one if it cannot pay a tier of its discount.
+          type: string
         balances:
           $ref: '#/components/schemas/Balances'
         buckets:

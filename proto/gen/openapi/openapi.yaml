@@ -829,6 +829,9 @@ components:
             - AVAILABILITY_HELD
             - AVAILABILITY_AWAITING_APPROVAL
           type: string
+        availability_note:
+          description: An English sentence that says what the campaign lacks, such as funds, uses or codes. An open campaign has one if it cannot pay a tier of its discount.
+          type: string
         balances:
           allOf:
             - $ref: '#/components/schemas/Balances'
@@ -1656,6 +1659,27 @@ components:
     CodeBatch:
       description: CodeBatch creates many unique codes in the background, and resumes after a crash.
       properties:
+        availability:
+          description: What a new cart gets for an unused code of a completed batch. Set by GetCodeBatch and ListCodeBatches.
+          enum:
+            - AVAILABILITY_UNSPECIFIED
+            - AVAILABILITY_OPEN
+            - AVAILABILITY_ACTIVE
+            - AVAILABILITY_IN_STOCK
+            - AVAILABILITY_SCHEDULED
+            - AVAILABILITY_NOT_FUNDED
+            - AVAILABILITY_SOLD_OUT
+            - AVAILABILITY_FROZEN
+            - AVAILABILITY_ENDED
+            - AVAILABILITY_CLOSED
+            - AVAILABILITY_PAUSED
+            - AVAILABILITY_USED
+            - AVAILABILITY_EXPIRED
+            - AVAILABILITY_REVOKED
+            - AVAILABILITY_REPLACED
+            - AVAILABILITY_HELD
+            - AVAILABILITY_AWAITING_APPROVAL
+          type: string
         batch_id:
           type: string
         budget:
@@ -3903,6 +3927,12 @@ components:
         approve_denied:
           description: True if the request's rule does not let the caller approve it, for example because the caller has proposed it.
           type: boolean
+        blocks_caller:
+          description: True if the caller has proposed the request, and must withdraw it with Reject in order to ask for the same again.
+          type: boolean
+        customer:
+          description: For goodwill that the console has asked for, the customer whose wallet would get it.
+          type: string
         reject_denied:
           description: True if the rule does not let the caller reject it.
           type: boolean
@@ -3954,8 +3984,19 @@ components:
       type: object
     GetCaseResponse:
       properties:
+        approval_differs:
+          description: True if that request has other terms than the suggested repair, such as another revision.
+          type: boolean
+        approval_id:
+          description: The request to run the repair or to resolve the fact, if one was made. It may have been rejected, or have expired.
+          type: string
         case:
           $ref: '#/components/schemas/Case'
+        fact_event_id:
+          type: string
+        fact_source:
+          description: The fact of an open case, for RetryFact and ResolveFact. Empty if the case is about no fact.
+          type: string
         payments:
           items:
             $ref: '#/components/schemas/Payment'
@@ -3980,6 +4021,9 @@ components:
           items:
             $ref: '#/components/schemas/Reservation'
           type: array
+        resolve_approvals_required:
+          description: How many approvals ResolveFact would wait for, because it writes money off or accepts a shortfall.
+          type: integer
         similar:
           description: The resolutions of recent cases of the same kind, most frequent first.
           items:
@@ -4209,11 +4253,26 @@ components:
         erasure_id:
           maxLength: 64
           type: string
+        unfinished:
+          description: If true, the response lists the unfinished erasures instead of one.
+          type: boolean
       type: object
     GetErasureResponse:
       properties:
         erasure:
           $ref: '#/components/schemas/Erasure'
+        more_unfinished:
+          type: boolean
+        other_regions:
+          description: Describes each region that an erasure in this region does not reach.
+          items:
+            type: string
+          type: array
+        unfinished:
+          description: Up to 50 erasures that have not ended, oldest first, and whether there are others.
+          items:
+            $ref: '#/components/schemas/Erasure'
+          type: array
       type: object
     GetFactRequest:
       properties:
@@ -5626,6 +5685,27 @@ components:
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
+        availability:
+          description: ACTIVE if the limit applies now, and otherwise PAUSED, SCHEDULED or ENDED. CreateLimit ignores it.
+          enum:
+            - AVAILABILITY_UNSPECIFIED
+            - AVAILABILITY_OPEN
+            - AVAILABILITY_ACTIVE
+            - AVAILABILITY_IN_STOCK
+            - AVAILABILITY_SCHEDULED
+            - AVAILABILITY_NOT_FUNDED
+            - AVAILABILITY_SOLD_OUT
+            - AVAILABILITY_FROZEN
+            - AVAILABILITY_ENDED
+            - AVAILABILITY_CLOSED
+            - AVAILABILITY_PAUSED
+            - AVAILABILITY_USED
+            - AVAILABILITY_EXPIRED
+            - AVAILABILITY_REVOKED
+            - AVAILABILITY_REPLACED
+            - AVAILABILITY_HELD
+            - AVAILABILITY_AWAITING_APPROVAL
+          type: string
         by:
           description: The attributes whose values identify a subject, such as "customer". Usage is counted per subject. If empty, the limit is global.
           items:
@@ -6617,6 +6697,10 @@ components:
       type: object
     ListWalletsRequest:
       properties:
+        customer:
+          description: If set, lists the wallets with random names that were created for this customer, on one page.
+          maxLength: 256
+          type: string
         page_size:
           description: Maximum number of results, up to 1000. Defaults to 100. A page may be shorter even if more pages follow.
           type: integer
@@ -7778,6 +7862,9 @@ components:
           $ref: '#/components/schemas/EndPlanRequest'
         extend_gift_card:
           $ref: '#/components/schemas/ExtendGiftCardRequest'
+        first_funds:
+          description: If true, fund or grant brings the first funds of a campaign or wallet that does not exist yet. Only its amount and currency count, and the response has only approvals_required.
+          type: boolean
         freeze:
           $ref: '#/components/schemas/FreezeBudgetRequest'
         fund:
@@ -11224,6 +11311,9 @@ components:
           type: integer
         benefit_key:
           type: string
+        cause:
+          description: For the refusal of a code, its exact reason, such as BELOW_MINIMUM. Empty if the caller may not know it.
+          type: string
         correlation_ids:
           description: The most recent correlation ids of the group's commands, newest first.
           items:
@@ -11270,6 +11360,9 @@ components:
         reason:
           description: For a group of rejected commands, the reason code, such as REFUND_EXCEEDS_COMMITTED. Empty for a group of duplicates.
           type: string
+        refused:
+          description: True if the event is the rejection of a command, or of a benefit of a cart.
+          type: boolean
         text:
           description: A human-readable description of the event and its cause.
           type: string
@@ -12877,7 +12970,7 @@ paths:
   /coffer.v1.CaseService/CloseCase:
     post:
       description: |-
-        CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with a settle_command cannot be dismissed; run that command instead.
+        CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with a settle_command cannot be dismissed; run that command instead. An open request to repair the case ends with it.
 
         An altered ledger is never repaired. Once its case is closed, the audit lists the fault as known, and any other fault opens a new case. The approval rule for APPROVAL_OPERATION_ACKNOWLEDGE applies to closing such a case.
       operationId: CaseCloseCase

@@ -1120,7 +1120,11 @@ type GetApprovalResponse struct {
 	// True if the request's rule does not let the caller approve it, for example because the caller has proposed it.
 	ApproveDenied bool `protobuf:"varint,2,opt,name=approve_denied,json=approveDenied,proto3" json:"approve_denied,omitempty"`
 	// True if the rule does not let the caller reject it.
-	RejectDenied  bool `protobuf:"varint,3,opt,name=reject_denied,json=rejectDenied,proto3" json:"reject_denied,omitempty"`
+	RejectDenied bool `protobuf:"varint,3,opt,name=reject_denied,json=rejectDenied,proto3" json:"reject_denied,omitempty"`
+	// True if the caller has proposed the request, and must withdraw it with Reject in order to ask for the same again.
+	BlocksCaller bool `protobuf:"varint,4,opt,name=blocks_caller,json=blocksCaller,proto3" json:"blocks_caller,omitempty"`
+	// For goodwill that the console has asked for, the customer whose wallet would get it.
+	Customer      string `protobuf:"bytes,5,opt,name=customer,proto3" json:"customer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1174,6 +1178,20 @@ func (x *GetApprovalResponse) GetRejectDenied() bool {
 		return x.RejectDenied
 	}
 	return false
+}
+
+func (x *GetApprovalResponse) GetBlocksCaller() bool {
+	if x != nil {
+		return x.BlocksCaller
+	}
+	return false
+}
+
+func (x *GetApprovalResponse) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
 }
 
 type ApproveRequest struct {
@@ -1502,11 +1520,13 @@ const file_coffer_v1_approval_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"@\n" +
 	"\x12GetApprovalRequest\x12*\n" +
 	"\vapproval_id\x18\x01 \x01(\tB\t\xbaH\x06r\x04\x10\x01(@R\n" +
-	"approvalId\"\x92\x01\n" +
+	"approvalId\"\xd3\x01\n" +
 	"\x13GetApprovalResponse\x12/\n" +
 	"\bapproval\x18\x01 \x01(\v2\x13.coffer.v1.ApprovalR\bapproval\x12%\n" +
 	"\x0eapprove_denied\x18\x02 \x01(\bR\rapproveDenied\x12#\n" +
-	"\rreject_denied\x18\x03 \x01(\bR\frejectDenied\"x\n" +
+	"\rreject_denied\x18\x03 \x01(\bR\frejectDenied\x12#\n" +
+	"\rblocks_caller\x18\x04 \x01(\bR\fblocksCaller\x12\x1a\n" +
+	"\bcustomer\x18\x05 \x01(\tR\bcustomer\"x\n" +
 	"\x0eApproveRequest\x12*\n" +
 	"\vapproval_id\x18\x01 \x01(\tB\t\xbaH\x06r\x04\x10\x01(@R\n" +
 	"approvalId\x12\x18\n" +

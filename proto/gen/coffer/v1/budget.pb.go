@@ -548,9 +548,12 @@ type Budget struct {
 	// What a new cart gets from the campaign, by its state, dates, funds and limits. Unset for a wallet.
 	Availability Availability `protobuf:"varint,17,opt,name=availability,proto3,enum=coffer.v1.Availability" json:"availability,omitempty"`
 	// Set if a limit caps the uses of the whole campaign, and never resets. Of several, it is the one with the fewest left.
-	TotalUses     *TotalUses `protobuf:"bytes,18,opt,name=total_uses,json=totalUses,proto3" json:"total_uses,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	TotalUses *TotalUses `protobuf:"bytes,18,opt,name=total_uses,json=totalUses,proto3" json:"total_uses,omitempty"`
+	// An English sentence that says what the campaign lacks, such as funds, uses or codes. An open campaign has one if it
+	// cannot pay a tier of its discount.
+	AvailabilityNote string `protobuf:"bytes,19,opt,name=availability_note,json=availabilityNote,proto3" json:"availability_note,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Budget) Reset() {
@@ -707,6 +710,13 @@ func (x *Budget) GetTotalUses() *TotalUses {
 		return x.TotalUses
 	}
 	return nil
+}
+
+func (x *Budget) GetAvailabilityNote() string {
+	if x != nil {
+		return x.AvailabilityNote
+	}
+	return ""
 }
 
 // TotalUses counts the uses of a campaign against a limit.
@@ -4419,7 +4429,7 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\x04risk\x18\a \x01(\x0e2\x14.coffer.v1.RiskClassB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04risk\x12I\n" +
 	"\tretention\x18\b \x01(\v2\x19.google.protobuf.DurationB\x10\xbaH\r\xaa\x01\n" +
 	"\"\x06\b\x80\xbc\xe0\xdf\v2\x00R\tretention\x12\x1f\n" +
-	"\x06region\x18\t \x01(\tB\a\xbaH\x04r\x02( R\x06region\"\x8e\x06\n" +
+	"\x06region\x18\t \x01(\tB\a\xbaH\x04r\x02( R\x06region\"\xbb\x06\n" +
 	"\x06Budget\x12\x16\n" +
 	"\x06budget\x18\x01 \x01(\tR\x06budget\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12,\n" +
@@ -4442,7 +4452,8 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\bdiscount\x18\x10 \x01(\v2\x13.coffer.v1.DiscountR\bdiscount\x12;\n" +
 	"\favailability\x18\x11 \x01(\x0e2\x17.coffer.v1.AvailabilityR\favailability\x123\n" +
 	"\n" +
-	"total_uses\x18\x12 \x01(\v2\x14.coffer.v1.TotalUsesR\ttotalUses\"3\n" +
+	"total_uses\x18\x12 \x01(\v2\x14.coffer.v1.TotalUsesR\ttotalUses\x12+\n" +
+	"\x11availability_note\x18\x13 \x01(\tR\x10availabilityNote\"3\n" +
 	"\tTotalUses\x12\x12\n" +
 	"\x04used\x18\x01 \x01(\x03R\x04used\x12\x12\n" +
 	"\x04left\x18\x02 \x01(\x03R\x04left\"\x87\x01\n" +

@@ -653,11 +653,20 @@ type GetCaseResponse struct {
 	Repair     *Command `protobuf:"bytes,3,opt,name=repair,proto3" json:"repair,omitempty"`
 	RepairText string   `protobuf:"bytes,4,opt,name=repair_text,json=repairText,proto3" json:"repair_text,omitempty"`
 	// The affected order's reservations and timeline, as returned by ExplainOrder, followed by its payments.
-	Reservations  []*Reservation   `protobuf:"bytes,5,rep,name=reservations,proto3" json:"reservations,omitempty"`
-	Timeline      []*TimelineEvent `protobuf:"bytes,6,rep,name=timeline,proto3" json:"timeline,omitempty"`
-	Payments      []*Payment       `protobuf:"bytes,7,rep,name=payments,proto3" json:"payments,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Reservations []*Reservation   `protobuf:"bytes,5,rep,name=reservations,proto3" json:"reservations,omitempty"`
+	Timeline     []*TimelineEvent `protobuf:"bytes,6,rep,name=timeline,proto3" json:"timeline,omitempty"`
+	Payments     []*Payment       `protobuf:"bytes,7,rep,name=payments,proto3" json:"payments,omitempty"`
+	// The fact of an open case, for RetryFact and ResolveFact. Empty if the case is about no fact.
+	FactSource  string `protobuf:"bytes,8,opt,name=fact_source,json=factSource,proto3" json:"fact_source,omitempty"`
+	FactEventId string `protobuf:"bytes,9,opt,name=fact_event_id,json=factEventId,proto3" json:"fact_event_id,omitempty"`
+	// How many approvals ResolveFact would wait for, because it writes money off or accepts a shortfall.
+	ResolveApprovalsRequired uint32 `protobuf:"varint,10,opt,name=resolve_approvals_required,json=resolveApprovalsRequired,proto3" json:"resolve_approvals_required,omitempty"`
+	// The request to run the repair or to resolve the fact, if one was made. It may have been rejected, or have expired.
+	ApprovalId string `protobuf:"bytes,11,opt,name=approval_id,json=approvalId,proto3" json:"approval_id,omitempty"`
+	// True if that request has other terms than the suggested repair, such as another revision.
+	ApprovalDiffers bool `protobuf:"varint,12,opt,name=approval_differs,json=approvalDiffers,proto3" json:"approval_differs,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GetCaseResponse) Reset() {
@@ -737,6 +746,41 @@ func (x *GetCaseResponse) GetPayments() []*Payment {
 		return x.Payments
 	}
 	return nil
+}
+
+func (x *GetCaseResponse) GetFactSource() string {
+	if x != nil {
+		return x.FactSource
+	}
+	return ""
+}
+
+func (x *GetCaseResponse) GetFactEventId() string {
+	if x != nil {
+		return x.FactEventId
+	}
+	return ""
+}
+
+func (x *GetCaseResponse) GetResolveApprovalsRequired() uint32 {
+	if x != nil {
+		return x.ResolveApprovalsRequired
+	}
+	return 0
+}
+
+func (x *GetCaseResponse) GetApprovalId() string {
+	if x != nil {
+		return x.ApprovalId
+	}
+	return ""
+}
+
+func (x *GetCaseResponse) GetApprovalDiffers() bool {
+	if x != nil {
+		return x.ApprovalDiffers
+	}
+	return false
 }
 
 type ExportCaseRequest struct {
@@ -1158,7 +1202,7 @@ const file_coffer_v1_case_proto_rawDesc = "" +
 	"\n" +
 	"resolution\x18\x01 \x01(\tR\n" +
 	"resolution\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\xd6\x02\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\xa5\x04\n" +
 	"\x0fGetCaseResponse\x12#\n" +
 	"\x04case\x18\x01 \x01(\v2\x0f.coffer.v1.CaseR\x04case\x12/\n" +
 	"\asimilar\x18\x02 \x03(\v2\x15.coffer.v1.CaseEndingR\asimilar\x12*\n" +
@@ -1167,7 +1211,15 @@ const file_coffer_v1_case_proto_rawDesc = "" +
 	"repairText\x12:\n" +
 	"\freservations\x18\x05 \x03(\v2\x16.coffer.v1.ReservationR\freservations\x124\n" +
 	"\btimeline\x18\x06 \x03(\v2\x18.coffer.v1.TimelineEventR\btimeline\x12.\n" +
-	"\bpayments\x18\a \x03(\v2\x12.coffer.v1.PaymentR\bpayments\"8\n" +
+	"\bpayments\x18\a \x03(\v2\x12.coffer.v1.PaymentR\bpayments\x12\x1f\n" +
+	"\vfact_source\x18\b \x01(\tR\n" +
+	"factSource\x12\"\n" +
+	"\rfact_event_id\x18\t \x01(\tR\vfactEventId\x12<\n" +
+	"\x1aresolve_approvals_required\x18\n" +
+	" \x01(\rR\x18resolveApprovalsRequired\x12\x1f\n" +
+	"\vapproval_id\x18\v \x01(\tR\n" +
+	"approvalId\x12)\n" +
+	"\x10approval_differs\x18\f \x01(\bR\x0fapprovalDiffers\"8\n" +
 	"\x11ExportCaseRequest\x12#\n" +
 	"\acase_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x04R\x06caseId\"n\n" +

@@ -737,7 +737,9 @@ type CodeBatch struct {
 	Reason string `protobuf:"bytes,13,opt,name=reason,proto3" json:"reason,omitempty"`
 	Paused bool   `protobuf:"varint,14,opt,name=paused,proto3" json:"paused,omitempty"`
 	// The codes that have a held or committed use, as of a second or two ago. Set by GetCodeBatch and ListCodeBatches.
-	Redeemed      int64 `protobuf:"varint,15,opt,name=redeemed,proto3" json:"redeemed,omitempty"`
+	Redeemed int64 `protobuf:"varint,15,opt,name=redeemed,proto3" json:"redeemed,omitempty"`
+	// What a new cart gets for an unused code of a completed batch. Set by GetCodeBatch and ListCodeBatches.
+	Availability  Availability `protobuf:"varint,16,opt,name=availability,proto3,enum=coffer.v1.Availability" json:"availability,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -875,6 +877,13 @@ func (x *CodeBatch) GetRedeemed() int64 {
 		return x.Redeemed
 	}
 	return 0
+}
+
+func (x *CodeBatch) GetAvailability() Availability {
+	if x != nil {
+		return x.Availability
+	}
+	return Availability_AVAILABILITY_UNSPECIFIED
 }
 
 // CodeRow is a row of an uploaded list.
@@ -3951,7 +3960,7 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"allRegions\x12\x16\n" +
 	"\x06copied\x18\x19 \x01(\bR\x06copied\x12/\n" +
 	"\bdiscount\x18\x1a \x01(\v2\x13.coffer.v1.DiscountR\bdiscount\x12;\n" +
-	"\favailability\x18\x1b \x01(\x0e2\x17.coffer.v1.AvailabilityR\favailability\"\x83\x04\n" +
+	"\favailability\x18\x1b \x01(\x0e2\x17.coffer.v1.AvailabilityR\favailability\"\xc0\x04\n" +
 	"\tCodeBatch\x12\x19\n" +
 	"\bbatch_id\x18\x01 \x01(\tR\abatchId\x12\x16\n" +
 	"\x06budget\x18\x02 \x01(\tR\x06budget\x12,\n" +
@@ -3969,7 +3978,8 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\bend_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12\x16\n" +
 	"\x06reason\x18\r \x01(\tR\x06reason\x12\x16\n" +
 	"\x06paused\x18\x0e \x01(\bR\x06paused\x12\x1a\n" +
-	"\bredeemed\x18\x0f \x01(\x03R\bredeemed\"a\n" +
+	"\bredeemed\x18\x0f \x01(\x03R\bredeemed\x12;\n" +
+	"\favailability\x18\x10 \x01(\x0e2\x17.coffer.v1.AvailabilityR\favailability\"a\n" +
 	"\aCodeRow\x12\x1c\n" +
 	"\x04code\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80 R\x04code\x12$\n" +
 	"\bcustomer\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80 R\bcustomer\x12\x12\n" +
@@ -4377,103 +4387,104 @@ var file_coffer_v1_coupon_proto_depIdxs = []int32{
 	4,  // 16: coffer.v1.CodeBatch.terms:type_name -> coffer.v1.CodeTerms
 	54, // 17: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
 	54, // 18: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
-	0,  // 19: coffer.v1.CreateCodeRequest.kind:type_name -> coffer.v1.CodeKind
-	4,  // 20: coffer.v1.CreateCodeRequest.terms:type_name -> coffer.v1.CodeTerms
-	6,  // 21: coffer.v1.CreateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	59, // 22: coffer.v1.CreateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	53, // 23: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
-	60, // 24: coffer.v1.CheckCodeRequest.code_type:type_name -> coffer.v1.CodeType
-	61, // 25: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	0,  // 26: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
-	54, // 27: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
-	13, // 28: coffer.v1.CheckCodeResponse.expiring:type_name -> coffer.v1.ExpiringCredits
-	57, // 29: coffer.v1.CheckCodeResponse.discount:type_name -> coffer.v1.Discount
-	54, // 30: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
-	6,  // 31: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	62, // 32: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
-	16, // 33: coffer.v1.GetCodeResponse.history:type_name -> coffer.v1.CodeHistoryEvent
-	54, // 34: coffer.v1.CodeHistoryEvent.time:type_name -> google.protobuf.Timestamp
-	1,  // 35: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 36: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	1,  // 37: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 38: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	5,  // 39: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
-	6,  // 40: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	21, // 41: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
-	22, // 42: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
-	63, // 43: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
-	24, // 44: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
-	6,  // 45: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	59, // 46: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	4,  // 47: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	7,  // 48: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 49: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 50: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 51: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 52: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 53: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 54: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 55: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 56: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
-	7,  // 57: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	54, // 58: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
-	54, // 59: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
-	56, // 60: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
-	6,  // 61: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	59, // 62: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	7,  // 63: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	6,  // 64: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
-	64, // 65: coffer.v1.FindGiftCardsResponse.wallets:type_name -> coffer.v1.Wallet
-	6,  // 66: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
-	11, // 67: coffer.v1.CheckCodesRequest.checks:type_name -> coffer.v1.CheckCodeRequest
-	12, // 68: coffer.v1.CodeCheckResult.check:type_name -> coffer.v1.CheckCodeResponse
-	63, // 69: coffer.v1.CodeCheckResult.error:type_name -> coffer.v1.CommandError
-	51, // 70: coffer.v1.CheckCodesResponse.results:type_name -> coffer.v1.CodeCheckResult
-	9,  // 71: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
-	11, // 72: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
-	50, // 73: coffer.v1.CouponService.CheckCodes:input_type -> coffer.v1.CheckCodesRequest
-	14, // 74: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
-	17, // 75: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
-	19, // 76: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
-	21, // 77: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
-	23, // 78: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
-	26, // 79: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
-	28, // 80: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
-	42, // 81: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
-	46, // 82: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
-	48, // 83: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
-	30, // 84: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
-	32, // 85: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
-	34, // 86: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
-	36, // 87: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
-	38, // 88: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
-	44, // 89: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
-	40, // 90: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
-	10, // 91: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
-	12, // 92: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
-	52, // 93: coffer.v1.CouponService.CheckCodes:output_type -> coffer.v1.CheckCodesResponse
-	15, // 94: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
-	18, // 95: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
-	20, // 96: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
-	22, // 97: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
-	25, // 98: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
-	27, // 99: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
-	29, // 100: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
-	43, // 101: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
-	47, // 102: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
-	49, // 103: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
-	31, // 104: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
-	33, // 105: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
-	35, // 106: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
-	37, // 107: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
-	39, // 108: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
-	45, // 109: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
-	41, // 110: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
-	91, // [91:111] is the sub-list for method output_type
-	71, // [71:91] is the sub-list for method input_type
-	71, // [71:71] is the sub-list for extension type_name
-	71, // [71:71] is the sub-list for extension extendee
-	0,  // [0:71] is the sub-list for field type_name
+	58, // 19: coffer.v1.CodeBatch.availability:type_name -> coffer.v1.Availability
+	0,  // 20: coffer.v1.CreateCodeRequest.kind:type_name -> coffer.v1.CodeKind
+	4,  // 21: coffer.v1.CreateCodeRequest.terms:type_name -> coffer.v1.CodeTerms
+	6,  // 22: coffer.v1.CreateCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	59, // 23: coffer.v1.CreateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	53, // 24: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
+	60, // 25: coffer.v1.CheckCodeRequest.code_type:type_name -> coffer.v1.CodeType
+	61, // 26: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	0,  // 27: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
+	54, // 28: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
+	13, // 29: coffer.v1.CheckCodeResponse.expiring:type_name -> coffer.v1.ExpiringCredits
+	57, // 30: coffer.v1.CheckCodeResponse.discount:type_name -> coffer.v1.Discount
+	54, // 31: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
+	6,  // 32: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	62, // 33: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
+	16, // 34: coffer.v1.GetCodeResponse.history:type_name -> coffer.v1.CodeHistoryEvent
+	54, // 35: coffer.v1.CodeHistoryEvent.time:type_name -> google.protobuf.Timestamp
+	1,  // 36: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 37: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	1,  // 38: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 39: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	5,  // 40: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
+	6,  // 41: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	21, // 42: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
+	22, // 43: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
+	63, // 44: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
+	24, // 45: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
+	6,  // 46: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	59, // 47: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	4,  // 48: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	7,  // 49: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 50: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 51: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 52: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 53: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 54: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 55: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 56: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 57: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
+	7,  // 58: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	54, // 59: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
+	54, // 60: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
+	56, // 61: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
+	6,  // 62: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	59, // 63: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	7,  // 64: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	6,  // 65: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
+	64, // 66: coffer.v1.FindGiftCardsResponse.wallets:type_name -> coffer.v1.Wallet
+	6,  // 67: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
+	11, // 68: coffer.v1.CheckCodesRequest.checks:type_name -> coffer.v1.CheckCodeRequest
+	12, // 69: coffer.v1.CodeCheckResult.check:type_name -> coffer.v1.CheckCodeResponse
+	63, // 70: coffer.v1.CodeCheckResult.error:type_name -> coffer.v1.CommandError
+	51, // 71: coffer.v1.CheckCodesResponse.results:type_name -> coffer.v1.CodeCheckResult
+	9,  // 72: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
+	11, // 73: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
+	50, // 74: coffer.v1.CouponService.CheckCodes:input_type -> coffer.v1.CheckCodesRequest
+	14, // 75: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
+	17, // 76: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
+	19, // 77: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
+	21, // 78: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
+	23, // 79: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
+	26, // 80: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
+	28, // 81: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
+	42, // 82: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
+	46, // 83: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
+	48, // 84: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
+	30, // 85: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
+	32, // 86: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
+	34, // 87: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
+	36, // 88: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
+	38, // 89: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
+	44, // 90: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
+	40, // 91: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
+	10, // 92: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
+	12, // 93: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
+	52, // 94: coffer.v1.CouponService.CheckCodes:output_type -> coffer.v1.CheckCodesResponse
+	15, // 95: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
+	18, // 96: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
+	20, // 97: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
+	22, // 98: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
+	25, // 99: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
+	27, // 100: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
+	29, // 101: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
+	43, // 102: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
+	47, // 103: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
+	49, // 104: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
+	31, // 105: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
+	33, // 106: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
+	35, // 107: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
+	37, // 108: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
+	39, // 109: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
+	45, // 110: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
+	41, // 111: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
+	92, // [92:112] is the sub-list for method output_type
+	72, // [72:92] is the sub-list for method input_type
+	72, // [72:72] is the sub-list for extension type_name
+	72, // [72:72] is the sub-list for extension extendee
+	0,  // [0:72] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_coupon_proto_init() }

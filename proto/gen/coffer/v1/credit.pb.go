@@ -4367,8 +4367,10 @@ func (x *WalletLifetime) GetPriceCurrency() string {
 type ListWalletsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Maximum number of results, up to 1000. Defaults to 100. A page may be shorter even if more pages follow.
-	PageSize      uint32 `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageSize  uint32 `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// If set, lists the wallets with random names that were created for this customer, on one page.
+	Customer      string `protobuf:"bytes,3,opt,name=customer,proto3" json:"customer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4413,6 +4415,13 @@ func (x *ListWalletsRequest) GetPageSize() uint32 {
 func (x *ListWalletsRequest) GetPageToken() string {
 	if x != nil {
 		return x.PageToken
+	}
+	return ""
+}
+
+func (x *ListWalletsRequest) GetCustomer() string {
+	if x != nil {
+		return x.Customer
 	}
 	return ""
 }
@@ -6706,11 +6715,12 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x0erefunded_minor\x18\x06 \x01(\x03R\rrefundedMinor\x12\x1f\n" +
 	"\vprice_minor\x18\a \x01(\x03R\n" +
 	"priceMinor\x12%\n" +
-	"\x0eprice_currency\x18\b \x01(\tR\rpriceCurrency\"d\n" +
+	"\x0eprice_currency\x18\b \x01(\tR\rpriceCurrency\"\x8a\x01\n" +
 	"\x12ListWalletsRequest\x12%\n" +
 	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
-	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"j\n" +
+	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\x12$\n" +
+	"\bcustomer\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x02R\bcustomer\"j\n" +
 	"\x13ListWalletsResponse\x12+\n" +
 	"\awallets\x18\x01 \x03(\v2\x11.coffer.v1.WalletR\awallets\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x85\x05\n" +

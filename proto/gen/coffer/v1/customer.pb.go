@@ -353,8 +353,10 @@ func (x *EraseCustomerResponse) GetErasure() *Erasure {
 }
 
 type GetErasureRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ErasureId     string                 `protobuf:"bytes,1,opt,name=erasure_id,json=erasureId,proto3" json:"erasure_id,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	ErasureId string                 `protobuf:"bytes,1,opt,name=erasure_id,json=erasureId,proto3" json:"erasure_id,omitempty"`
+	// If true, the response lists the unfinished erasures instead of one.
+	Unfinished    bool `protobuf:"varint,2,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -396,9 +398,21 @@ func (x *GetErasureRequest) GetErasureId() string {
 	return ""
 }
 
+func (x *GetErasureRequest) GetUnfinished() bool {
+	if x != nil {
+		return x.Unfinished
+	}
+	return false
+}
+
 type GetErasureResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Erasure       *Erasure               `protobuf:"bytes,1,opt,name=erasure,proto3" json:"erasure,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Erasure *Erasure               `protobuf:"bytes,1,opt,name=erasure,proto3" json:"erasure,omitempty"`
+	// Up to 50 erasures that have not ended, oldest first, and whether there are others.
+	Unfinished     []*Erasure `protobuf:"bytes,2,rep,name=unfinished,proto3" json:"unfinished,omitempty"`
+	MoreUnfinished bool       `protobuf:"varint,3,opt,name=more_unfinished,json=moreUnfinished,proto3" json:"more_unfinished,omitempty"`
+	// Describes each region that an erasure in this region does not reach.
+	OtherRegions  []string `protobuf:"bytes,4,rep,name=other_regions,json=otherRegions,proto3" json:"other_regions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -436,6 +450,27 @@ func (*GetErasureResponse) Descriptor() ([]byte, []int) {
 func (x *GetErasureResponse) GetErasure() *Erasure {
 	if x != nil {
 		return x.Erasure
+	}
+	return nil
+}
+
+func (x *GetErasureResponse) GetUnfinished() []*Erasure {
+	if x != nil {
+		return x.Unfinished
+	}
+	return nil
+}
+
+func (x *GetErasureResponse) GetMoreUnfinished() bool {
+	if x != nil {
+		return x.MoreUnfinished
+	}
+	return false
+}
+
+func (x *GetErasureResponse) GetOtherRegions() []string {
+	if x != nil {
+		return x.OtherRegions
 	}
 	return nil
 }
@@ -571,12 +606,20 @@ const file_coffer_v1_customer_proto_rawDesc = "" +
 	"\vthis_region\x18\x05 \x01(\bR\n" +
 	"thisRegion\"E\n" +
 	"\x15EraseCustomerResponse\x12,\n" +
-	"\aerasure\x18\x01 \x01(\v2\x12.coffer.v1.ErasureR\aerasure\";\n" +
+	"\aerasure\x18\x01 \x01(\v2\x12.coffer.v1.ErasureR\aerasure\"[\n" +
 	"\x11GetErasureRequest\x12&\n" +
 	"\n" +
-	"erasure_id\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\terasureId\"B\n" +
+	"erasure_id\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\terasureId\x12\x1e\n" +
+	"\n" +
+	"unfinished\x18\x02 \x01(\bR\n" +
+	"unfinished\"\xc4\x01\n" +
 	"\x12GetErasureResponse\x12,\n" +
-	"\aerasure\x18\x01 \x01(\v2\x12.coffer.v1.ErasureR\aerasure\"\xd9\x02\n" +
+	"\aerasure\x18\x01 \x01(\v2\x12.coffer.v1.ErasureR\aerasure\x122\n" +
+	"\n" +
+	"unfinished\x18\x02 \x03(\v2\x12.coffer.v1.ErasureR\n" +
+	"unfinished\x12'\n" +
+	"\x0fmore_unfinished\x18\x03 \x01(\bR\x0emoreUnfinished\x12#\n" +
+	"\rother_regions\x18\x04 \x03(\tR\fotherRegions\"\xd9\x02\n" +
 	"\aErasure\x12\x1d\n" +
 	"\n" +
 	"erasure_id\x18\x01 \x01(\tR\terasureId\x12-\n" +
@@ -637,20 +680,21 @@ var file_coffer_v1_customer_proto_depIdxs = []int32{
 	11, // 3: coffer.v1.ExportCustomerResponse.order_summary:type_name -> coffer.v1.GetOrderResponse
 	7,  // 4: coffer.v1.EraseCustomerResponse.erasure:type_name -> coffer.v1.Erasure
 	7,  // 5: coffer.v1.GetErasureResponse.erasure:type_name -> coffer.v1.Erasure
-	0,  // 6: coffer.v1.Erasure.state:type_name -> coffer.v1.ErasureState
-	12, // 7: coffer.v1.Erasure.create_time:type_name -> google.protobuf.Timestamp
-	12, // 8: coffer.v1.Erasure.end_time:type_name -> google.protobuf.Timestamp
-	1,  // 9: coffer.v1.CustomerService.ExportCustomer:input_type -> coffer.v1.ExportCustomerRequest
-	3,  // 10: coffer.v1.CustomerService.EraseCustomer:input_type -> coffer.v1.EraseCustomerRequest
-	5,  // 11: coffer.v1.CustomerService.GetErasure:input_type -> coffer.v1.GetErasureRequest
-	2,  // 12: coffer.v1.CustomerService.ExportCustomer:output_type -> coffer.v1.ExportCustomerResponse
-	4,  // 13: coffer.v1.CustomerService.EraseCustomer:output_type -> coffer.v1.EraseCustomerResponse
-	6,  // 14: coffer.v1.CustomerService.GetErasure:output_type -> coffer.v1.GetErasureResponse
-	12, // [12:15] is the sub-list for method output_type
-	9,  // [9:12] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	7,  // 6: coffer.v1.GetErasureResponse.unfinished:type_name -> coffer.v1.Erasure
+	0,  // 7: coffer.v1.Erasure.state:type_name -> coffer.v1.ErasureState
+	12, // 8: coffer.v1.Erasure.create_time:type_name -> google.protobuf.Timestamp
+	12, // 9: coffer.v1.Erasure.end_time:type_name -> google.protobuf.Timestamp
+	1,  // 10: coffer.v1.CustomerService.ExportCustomer:input_type -> coffer.v1.ExportCustomerRequest
+	3,  // 11: coffer.v1.CustomerService.EraseCustomer:input_type -> coffer.v1.EraseCustomerRequest
+	5,  // 12: coffer.v1.CustomerService.GetErasure:input_type -> coffer.v1.GetErasureRequest
+	2,  // 13: coffer.v1.CustomerService.ExportCustomer:output_type -> coffer.v1.ExportCustomerResponse
+	4,  // 14: coffer.v1.CustomerService.EraseCustomer:output_type -> coffer.v1.EraseCustomerResponse
+	6,  // 15: coffer.v1.CustomerService.GetErasure:output_type -> coffer.v1.GetErasureResponse
+	13, // [13:16] is the sub-list for method output_type
+	10, // [10:13] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_customer_proto_init() }

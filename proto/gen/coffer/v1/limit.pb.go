@@ -144,6 +144,8 @@ type Limit struct {
 	// True if values with an "@" are compared as with fold, except those of the attribute "customer". The server sets it
 	// for each new limit that could count such values, and CreateLimit ignores it.
 	FoldAddresses bool `protobuf:"varint,22,opt,name=fold_addresses,json=foldAddresses,proto3" json:"fold_addresses,omitempty"`
+	// ACTIVE if the limit applies now, and otherwise PAUSED, SCHEDULED or ENDED. CreateLimit ignores it.
+	Availability  Availability `protobuf:"varint,23,opt,name=availability,proto3,enum=coffer.v1.Availability" json:"availability,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -330,6 +332,13 @@ func (x *Limit) GetFoldAddresses() bool {
 		return x.FoldAddresses
 	}
 	return false
+}
+
+func (x *Limit) GetAvailability() Availability {
+	if x != nil {
+		return x.Availability
+	}
+	return Availability_AVAILABILITY_UNSPECIFIED
 }
 
 // LimitException overrides the maximum for one subject.
@@ -1200,7 +1209,7 @@ var File_coffer_v1_limit_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\n" +
-	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd4\x06\n" +
+	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9b\a\n" +
 	"\x05Limit\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x0e\n" +
@@ -1230,7 +1239,8 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"allRegions\x12\x16\n" +
 	"\x06copied\x18\x14 \x01(\bR\x06copied\x12)\n" +
 	"\x0ealert_on_spend\x18\x15 \x01(\bH\x01R\falertOnSpend\x88\x01\x01\x12%\n" +
-	"\x0efold_addresses\x18\x16 \x01(\bR\rfoldAddressesB\x06\n" +
+	"\x0efold_addresses\x18\x16 \x01(\bR\rfoldAddresses\x12E\n" +
+	"\favailability\x18\x17 \x01(\x0e2\x17.coffer.v1.AvailabilityB\b\xbaH\x05\x82\x01\x02\x10\x01R\favailabilityB\x06\n" +
 	"\x04_maxB\x11\n" +
 	"\x0f_alert_on_spend\"\xf0\x01\n" +
 	"\x0eLimitException\x12I\n" +
@@ -1361,8 +1371,9 @@ var file_coffer_v1_limit_proto_goTypes = []any{
 	nil,                                 // 18: coffer.v1.LimitException.AttributesEntry
 	nil,                                 // 19: coffer.v1.GetLimitUsageRequest.AttributesEntry
 	(*timestamppb.Timestamp)(nil),       // 20: google.protobuf.Timestamp
-	(*RegionConfirmations)(nil),         // 21: coffer.v1.RegionConfirmations
-	(*LimitUsage)(nil),                  // 22: coffer.v1.LimitUsage
+	(Availability)(0),                   // 21: coffer.v1.Availability
+	(*RegionConfirmations)(nil),         // 22: coffer.v1.RegionConfirmations
+	(*LimitUsage)(nil),                  // 23: coffer.v1.LimitUsage
 }
 var file_coffer_v1_limit_proto_depIdxs = []int32{
 	2,  // 0: coffer.v1.Limit.exceptions:type_name -> coffer.v1.LimitException
@@ -1371,41 +1382,42 @@ var file_coffer_v1_limit_proto_depIdxs = []int32{
 	20, // 3: coffer.v1.Limit.end_time:type_name -> google.protobuf.Timestamp
 	20, // 4: coffer.v1.Limit.create_time:type_name -> google.protobuf.Timestamp
 	20, // 5: coffer.v1.Limit.anchor_time:type_name -> google.protobuf.Timestamp
-	18, // 6: coffer.v1.LimitException.attributes:type_name -> coffer.v1.LimitException.AttributesEntry
-	20, // 7: coffer.v1.LimitException.end_time:type_name -> google.protobuf.Timestamp
-	1,  // 8: coffer.v1.CreateLimitRequest.limit:type_name -> coffer.v1.Limit
-	1,  // 9: coffer.v1.CreateLimitResponse.limit:type_name -> coffer.v1.Limit
-	20, // 10: coffer.v1.UpdateLimitRequest.start_time:type_name -> google.protobuf.Timestamp
-	20, // 11: coffer.v1.UpdateLimitRequest.end_time:type_name -> google.protobuf.Timestamp
-	2,  // 12: coffer.v1.UpdateLimitRequest.exceptions:type_name -> coffer.v1.LimitException
-	3,  // 13: coffer.v1.UpdateLimitRequest.alerts:type_name -> coffer.v1.LimitAlerts
-	1,  // 14: coffer.v1.UpdateLimitResponse.limit:type_name -> coffer.v1.Limit
-	21, // 15: coffer.v1.UpdateLimitResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	1,  // 16: coffer.v1.GetLimitResponse.limit:type_name -> coffer.v1.Limit
-	1,  // 17: coffer.v1.ListLimitsResponse.limits:type_name -> coffer.v1.Limit
-	2,  // 18: coffer.v1.ListLimitExceptionsResponse.exceptions:type_name -> coffer.v1.LimitException
-	19, // 19: coffer.v1.GetLimitUsageRequest.attributes:type_name -> coffer.v1.GetLimitUsageRequest.AttributesEntry
-	20, // 20: coffer.v1.GetLimitUsageRequest.time:type_name -> google.protobuf.Timestamp
-	22, // 21: coffer.v1.GetLimitUsageResponse.usage:type_name -> coffer.v1.LimitUsage
-	4,  // 22: coffer.v1.LimitService.CreateLimit:input_type -> coffer.v1.CreateLimitRequest
-	6,  // 23: coffer.v1.LimitService.UpdateLimit:input_type -> coffer.v1.UpdateLimitRequest
-	8,  // 24: coffer.v1.LimitService.DeleteLimit:input_type -> coffer.v1.DeleteLimitRequest
-	10, // 25: coffer.v1.LimitService.GetLimit:input_type -> coffer.v1.GetLimitRequest
-	12, // 26: coffer.v1.LimitService.ListLimits:input_type -> coffer.v1.ListLimitsRequest
-	14, // 27: coffer.v1.LimitService.ListLimitExceptions:input_type -> coffer.v1.ListLimitExceptionsRequest
-	16, // 28: coffer.v1.LimitService.GetLimitUsage:input_type -> coffer.v1.GetLimitUsageRequest
-	5,  // 29: coffer.v1.LimitService.CreateLimit:output_type -> coffer.v1.CreateLimitResponse
-	7,  // 30: coffer.v1.LimitService.UpdateLimit:output_type -> coffer.v1.UpdateLimitResponse
-	9,  // 31: coffer.v1.LimitService.DeleteLimit:output_type -> coffer.v1.DeleteLimitResponse
-	11, // 32: coffer.v1.LimitService.GetLimit:output_type -> coffer.v1.GetLimitResponse
-	13, // 33: coffer.v1.LimitService.ListLimits:output_type -> coffer.v1.ListLimitsResponse
-	15, // 34: coffer.v1.LimitService.ListLimitExceptions:output_type -> coffer.v1.ListLimitExceptionsResponse
-	17, // 35: coffer.v1.LimitService.GetLimitUsage:output_type -> coffer.v1.GetLimitUsageResponse
-	29, // [29:36] is the sub-list for method output_type
-	22, // [22:29] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	21, // 6: coffer.v1.Limit.availability:type_name -> coffer.v1.Availability
+	18, // 7: coffer.v1.LimitException.attributes:type_name -> coffer.v1.LimitException.AttributesEntry
+	20, // 8: coffer.v1.LimitException.end_time:type_name -> google.protobuf.Timestamp
+	1,  // 9: coffer.v1.CreateLimitRequest.limit:type_name -> coffer.v1.Limit
+	1,  // 10: coffer.v1.CreateLimitResponse.limit:type_name -> coffer.v1.Limit
+	20, // 11: coffer.v1.UpdateLimitRequest.start_time:type_name -> google.protobuf.Timestamp
+	20, // 12: coffer.v1.UpdateLimitRequest.end_time:type_name -> google.protobuf.Timestamp
+	2,  // 13: coffer.v1.UpdateLimitRequest.exceptions:type_name -> coffer.v1.LimitException
+	3,  // 14: coffer.v1.UpdateLimitRequest.alerts:type_name -> coffer.v1.LimitAlerts
+	1,  // 15: coffer.v1.UpdateLimitResponse.limit:type_name -> coffer.v1.Limit
+	22, // 16: coffer.v1.UpdateLimitResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	1,  // 17: coffer.v1.GetLimitResponse.limit:type_name -> coffer.v1.Limit
+	1,  // 18: coffer.v1.ListLimitsResponse.limits:type_name -> coffer.v1.Limit
+	2,  // 19: coffer.v1.ListLimitExceptionsResponse.exceptions:type_name -> coffer.v1.LimitException
+	19, // 20: coffer.v1.GetLimitUsageRequest.attributes:type_name -> coffer.v1.GetLimitUsageRequest.AttributesEntry
+	20, // 21: coffer.v1.GetLimitUsageRequest.time:type_name -> google.protobuf.Timestamp
+	23, // 22: coffer.v1.GetLimitUsageResponse.usage:type_name -> coffer.v1.LimitUsage
+	4,  // 23: coffer.v1.LimitService.CreateLimit:input_type -> coffer.v1.CreateLimitRequest
+	6,  // 24: coffer.v1.LimitService.UpdateLimit:input_type -> coffer.v1.UpdateLimitRequest
+	8,  // 25: coffer.v1.LimitService.DeleteLimit:input_type -> coffer.v1.DeleteLimitRequest
+	10, // 26: coffer.v1.LimitService.GetLimit:input_type -> coffer.v1.GetLimitRequest
+	12, // 27: coffer.v1.LimitService.ListLimits:input_type -> coffer.v1.ListLimitsRequest
+	14, // 28: coffer.v1.LimitService.ListLimitExceptions:input_type -> coffer.v1.ListLimitExceptionsRequest
+	16, // 29: coffer.v1.LimitService.GetLimitUsage:input_type -> coffer.v1.GetLimitUsageRequest
+	5,  // 30: coffer.v1.LimitService.CreateLimit:output_type -> coffer.v1.CreateLimitResponse
+	7,  // 31: coffer.v1.LimitService.UpdateLimit:output_type -> coffer.v1.UpdateLimitResponse
+	9,  // 32: coffer.v1.LimitService.DeleteLimit:output_type -> coffer.v1.DeleteLimitResponse
+	11, // 33: coffer.v1.LimitService.GetLimit:output_type -> coffer.v1.GetLimitResponse
+	13, // 34: coffer.v1.LimitService.ListLimits:output_type -> coffer.v1.ListLimitsResponse
+	15, // 35: coffer.v1.LimitService.ListLimitExceptions:output_type -> coffer.v1.ListLimitExceptionsResponse
+	17, // 36: coffer.v1.LimitService.GetLimitUsage:output_type -> coffer.v1.GetLimitUsageResponse
+	30, // [30:37] is the sub-list for method output_type
+	23, // [23:30] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_limit_proto_init() }

@@ -6419,7 +6419,10 @@ type PreviewRequest struct {
 	//	*PreviewRequest_TransferCredits
 	//	*PreviewRequest_UndoVoid
 	//	*PreviewRequest_ApprovalId
-	Of            isPreviewRequest_Of `protobuf_oneof:"of"`
+	Of isPreviewRequest_Of `protobuf_oneof:"of"`
+	// If true, fund or grant brings the first funds of a campaign or wallet that does not exist yet. Only its amount and
+	// currency count, and the response has only approvals_required.
+	FirstFunds    bool `protobuf:"varint,20,opt,name=first_funds,json=firstFunds,proto3" json:"first_funds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6630,6 +6633,13 @@ func (x *PreviewRequest) GetApprovalId() string {
 		}
 	}
 	return ""
+}
+
+func (x *PreviewRequest) GetFirstFunds() bool {
+	if x != nil {
+		return x.FirstFunds
+	}
+	return false
 }
 
 type isPreviewRequest_Of interface {
@@ -7572,7 +7582,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x13ExecuteBulkResponse\x120\n" +
 	"\bstatuses\x18\x01 \x03(\x0e2\x14.coffer.v1.RowStatusR\bstatuses\x12#\n" +
 	"\ramounts_minor\x18\x02 \x03(\x03R\famountsMinor\x12+\n" +
-	"\x06errors\x18\x03 \x03(\v2\x13.coffer.v1.RowErrorR\x06errors\"\x99\t\n" +
+	"\x06errors\x18\x03 \x03(\v2\x13.coffer.v1.RowErrorR\x06errors\"\xba\t\n" +
 	"\x0ePreviewRequest\x12.\n" +
 	"\acommand\x18\x01 \x01(\v2\x12.coffer.v1.CommandH\x00R\acommand\x122\n" +
 	"\x04fund\x18\x02 \x01(\v2\x1c.coffer.v1.FundBudgetRequestH\x00R\x04fund\x128\n" +
@@ -7595,7 +7605,9 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x10transfer_credits\x18\x12 \x01(\v2!.coffer.v1.TransferCreditsRequestH\x00R\x0ftransferCredits\x129\n" +
 	"\tundo_void\x18\x13 \x01(\v2\x1a.coffer.v1.UndoVoidRequestH\x00R\bundoVoid\x12*\n" +
 	"\vapproval_id\x18\t \x01(\tB\a\xbaH\x04r\x02(@H\x00R\n" +
-	"approvalIdB\v\n" +
+	"approvalId\x12\x1f\n" +
+	"\vfirst_funds\x18\x14 \x01(\bR\n" +
+	"firstFundsB\v\n" +
 	"\x02of\x12\x05\xbaH\x02\b\x01\"\xd3\x02\n" +
 	"\x0fPreviewResponse\x120\n" +
 	"\x06result\x18\x01 \x01(\v2\x18.coffer.v1.CommandResultR\x06result\x12)\n" +

@@ -552,15 +552,15 @@ const (
 	// Its start is in the future.
 	Availability_AVAILABILITY_SCHEDULED  Availability = 4
 	Availability_AVAILABILITY_NOT_FUNDED Availability = 5
-	// A limit on the whole campaign is reached, or the funds are less than its fixed amount off, or they are less than
-	// its usual discount and the latest hold was refused for funds. A smaller cart may still fit.
+	// A limit on the whole campaign is reached, or the funds are less than its fixed amount off, or it has refused a cart
+	// for funds and could not pay over a quarter of its latest ten discounts. A smaller cart may still fit.
 	Availability_AVAILABILITY_SOLD_OUT Availability = 6
 	Availability_AVAILABILITY_FROZEN   Availability = 7
 	// The campaign's end has passed.
 	Availability_AVAILABILITY_ENDED  Availability = 8
 	Availability_AVAILABILITY_CLOSED Availability = 9
 	Availability_AVAILABILITY_PAUSED Availability = 10
-	// A code has no uses left, or a gift card is spent.
+	// A code has no uses left, nor has any code of a campaign that is not automatic, or a gift card is spent.
 	Availability_AVAILABILITY_USED Availability = 11
 	// The end of the code or gift card has passed.
 	Availability_AVAILABILITY_EXPIRED Availability = 12
@@ -2036,8 +2036,12 @@ type TimelineEvent struct {
 	// subject's id. A "refusal" is a code or a discount that HoldCart has left out, with one event for each exact reason. Its
 	// about_id is the code's id, if the code exists. A "campaign" is an automatic one that the latest cart has missed by its
 	// terms or dates. Such a campaign, or a code, is no longer listed once the order has got it.
-	About         string `protobuf:"bytes,11,opt,name=about,proto3" json:"about,omitempty"`
-	AboutId       string `protobuf:"bytes,12,opt,name=about_id,json=aboutId,proto3" json:"about_id,omitempty"`
+	About   string `protobuf:"bytes,11,opt,name=about,proto3" json:"about,omitempty"`
+	AboutId string `protobuf:"bytes,12,opt,name=about_id,json=aboutId,proto3" json:"about_id,omitempty"`
+	// True if the event is the rejection of a command, or of a benefit of a cart.
+	Refused bool `protobuf:"varint,13,opt,name=refused,proto3" json:"refused,omitempty"`
+	// For the refusal of a code, its exact reason, such as BELOW_MINIMUM. Empty if the caller may not know it.
+	Cause         string `protobuf:"bytes,14,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2152,6 +2156,20 @@ func (x *TimelineEvent) GetAbout() string {
 func (x *TimelineEvent) GetAboutId() string {
 	if x != nil {
 		return x.AboutId
+	}
+	return ""
+}
+
+func (x *TimelineEvent) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
+}
+
+func (x *TimelineEvent) GetCause() string {
+	if x != nil {
+		return x.Cause
 	}
 	return ""
 }
@@ -2743,7 +2761,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x04peer\x18\x0f \x01(\tR\x04peer\x12\x16\n" +
 	"\x06digest\x18\x10 \x01(\tR\x06digest\x12\x17\n" +
 	"\acode_id\x18\x11 \x01(\tR\x06codeId\x12\x14\n" +
-	"\x05actor\x18\x12 \x01(\tR\x05actor\"\xab\x03\n" +
+	"\x05actor\x18\x12 \x01(\tR\x05actor\"\xdb\x03\n" +
 	"\rTimelineEvent\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1f\n" +
@@ -2758,7 +2776,9 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x0fcorrelation_ids\x18\n" +
 	" \x03(\tR\x0ecorrelationIds\x12\x14\n" +
 	"\x05about\x18\v \x01(\tR\x05about\x12\x19\n" +
-	"\babout_id\x18\f \x01(\tR\aaboutId\"\xf0\x05\n" +
+	"\babout_id\x18\f \x01(\tR\aaboutId\x12\x18\n" +
+	"\arefused\x18\r \x01(\bR\arefused\x12\x14\n" +
+	"\x05cause\x18\x0e \x01(\tR\x05cause\"\xf0\x05\n" +
 	"\vErrorDetail\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +

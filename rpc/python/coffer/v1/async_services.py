@@ -1307,13 +1307,17 @@ class CreditService(AsyncService):
         *,
         page_size: int | None = None,
         page_token: str | None = None,
+        customer: str | None = None,
     ) -> messages.ListWalletsResponse:
         """page_size: Maximum number of results, up to 1000. Defaults to 100. A page may be shorter even if more
         pages follow.
+
+        customer: If set, lists the wallets with random names that were created for this customer, on one page.
         """
         return await self._unary("CreditService/ListWallets", messages.ListWalletsResponse, {
             "page_size": page_size,
             "page_token": page_token,
+            "customer": customer,
         })
 
     async def statement(
@@ -3139,6 +3143,7 @@ class ReservationService(AsyncService):
         transfer_credits: messages.TransferCreditsRequest | None = None,
         undo_void: messages.UndoVoidRequest | None = None,
         approval_id: str | None = None,
+        first_funds: bool | None = None,
     ) -> messages.PreviewResponse:
         """Preview returns the result that a command would have now, without writing anything. Use it for carts,
         price quotes and dry runs.
@@ -3150,6 +3155,9 @@ class ReservationService(AsyncService):
         grant: The fields from grant to undo_void are commands on a wallet.
 
         approval_id: Previews the command of this approval request.
+
+        first_funds: If true, fund or grant brings the first funds of a campaign or wallet that does not exist yet.
+        Only its amount and currency count, and the response has only approvals_required.
         """
         return await self._unary("ReservationService/Preview", messages.PreviewResponse, {
             "command": command,
@@ -3171,6 +3179,7 @@ class ReservationService(AsyncService):
             "transfer_credits": transfer_credits,
             "undo_void": undo_void,
             "approval_id": approval_id,
+            "first_funds": first_funds,
         })
 
     async def execute(
@@ -3863,7 +3872,8 @@ class CaseService(AsyncService):
         digest: str | None = None,
     ) -> messages.CloseCaseResponse:
         """CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with
-        a settle_command cannot be dismissed; run that command instead.
+        a settle_command cannot be dismissed; run that command instead. An open request to repair the case ends with
+        it.
 
         An altered ledger is never repaired. Once its case is closed, the audit lists the fault as known, and any
         other fault opens a new case. The approval rule for APPROVAL_OPERATION_ACKNOWLEDGE applies to closing such a
@@ -4680,11 +4690,15 @@ class CustomerService(AsyncService):
         self,
         *,
         erasure_id: str | None = None,
+        unfinished: bool | None = None,
     ) -> messages.GetErasureResponse:
         """GetErasure returns the progress of an erasure.
+
+        unfinished: If true, the response lists the unfinished erasures instead of one.
         """
         return await self._unary("CustomerService/GetErasure", messages.GetErasureResponse, {
             "erasure_id": erasure_id,
+            "unfinished": unfinished,
         })
 
 

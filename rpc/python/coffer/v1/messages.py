@@ -42,6 +42,43 @@ LimitPeriod = Literal[
 ]
 
 
+#: Availability says whether a campaign, a code or a gift card pays for a new cart in this region now, and otherwise
+#: why not. It does as OPEN, ACTIVE or IN_STOCK, if the cart and its customer meet the terms.
+#:
+#: A code that could otherwise be redeemed has the value of its campaign or wallet, such as ENDED.
+Availability = Literal[
+    "AVAILABILITY_UNSPECIFIED",
+    # A campaign, or a wallet that is no gift card, accepts new orders.
+    "AVAILABILITY_OPEN",
+    # A code or gift card can be redeemed.
+    "AVAILABILITY_ACTIVE",
+    # A code can be redeemed or claimed.
+    "AVAILABILITY_IN_STOCK",
+    # Its start is in the future.
+    "AVAILABILITY_SCHEDULED",
+    "AVAILABILITY_NOT_FUNDED",
+    # A limit on the whole campaign is reached, or the funds are less than its fixed amount off, or it has refused a
+    # cart for funds and could not pay over a quarter of its latest ten discounts. A smaller cart may still fit.
+    "AVAILABILITY_SOLD_OUT",
+    "AVAILABILITY_FROZEN",
+    # The campaign's end has passed.
+    "AVAILABILITY_ENDED",
+    "AVAILABILITY_CLOSED",
+    "AVAILABILITY_PAUSED",
+    # A code has no uses left, nor has any code of a campaign that is not automatic, or a gift card is spent.
+    "AVAILABILITY_USED",
+    # The end of the code or gift card has passed.
+    "AVAILABILITY_EXPIRED",
+    "AVAILABILITY_REVOKED",
+    # The code is revoked, and its gift card has another.
+    "AVAILABILITY_REPLACED",
+    # Open orders hold the whole balance of a gift card.
+    "AVAILABILITY_HELD",
+    # A gift card gets its funds once they are approved.
+    "AVAILABILITY_AWAITING_APPROVAL",
+]
+
+
 class Limit(TypedDict, total=False):
     limit: str
     #: The currency of a limit on amounts. If empty, the limit counts uses.
@@ -101,6 +138,8 @@ class Limit(TypedDict, total=False):
     #: True if values with an "@" are compared as with fold, except those of the attribute "customer". The server
     #: sets it for each new limit that could count such values, and CreateLimit ignores it.
     fold_addresses: bool
+    #: ACTIVE if the limit applies now, and otherwise PAUSED, SCHEDULED or ENDED. CreateLimit ignores it.
+    availability: Availability
 
 
 class CreateLimitResponse(TypedDict):
@@ -370,43 +409,6 @@ BudgetKind = Literal[
 ]
 
 
-#: Availability says whether a campaign, a code or a gift card pays for a new cart in this region now, and otherwise
-#: why not. It does as OPEN, ACTIVE or IN_STOCK, if the cart and its customer meet the terms.
-#:
-#: A code that could otherwise be redeemed has the value of its campaign or wallet, such as ENDED.
-Availability = Literal[
-    "AVAILABILITY_UNSPECIFIED",
-    # A campaign, or a wallet that is no gift card, accepts new orders.
-    "AVAILABILITY_OPEN",
-    # A code or gift card can be redeemed.
-    "AVAILABILITY_ACTIVE",
-    # A code can be redeemed or claimed.
-    "AVAILABILITY_IN_STOCK",
-    # Its start is in the future.
-    "AVAILABILITY_SCHEDULED",
-    "AVAILABILITY_NOT_FUNDED",
-    # A limit on the whole campaign is reached, or the funds are less than its fixed amount off, or they are less
-    # than its usual discount and the latest hold was refused for funds. A smaller cart may still fit.
-    "AVAILABILITY_SOLD_OUT",
-    "AVAILABILITY_FROZEN",
-    # The campaign's end has passed.
-    "AVAILABILITY_ENDED",
-    "AVAILABILITY_CLOSED",
-    "AVAILABILITY_PAUSED",
-    # A code has no uses left, or a gift card is spent.
-    "AVAILABILITY_USED",
-    # The end of the code or gift card has passed.
-    "AVAILABILITY_EXPIRED",
-    "AVAILABILITY_REVOKED",
-    # The code is revoked, and its gift card has another.
-    "AVAILABILITY_REPLACED",
-    # Open orders hold the whole balance of a gift card.
-    "AVAILABILITY_HELD",
-    # A gift card gets its funds once they are approved.
-    "AVAILABILITY_AWAITING_APPROVAL",
-]
-
-
 class TotalUses(TypedDict):
     """TotalUses counts the uses of a campaign against a limit.
     """
@@ -444,6 +446,9 @@ class Budget(TypedDict):
     #: Set if a limit caps the uses of the whole campaign, and never resets. Of several, it is the one with the
     #: fewest left.
     total_uses: NotRequired[TotalUses]
+    #: An English sentence that says what the campaign lacks, such as funds, uses or codes. An open campaign has one
+    #: if it cannot pay a tier of its discount.
+    availability_note: str
 
 
 class CreateBudgetResponse(TypedDict):
@@ -1617,6 +1622,10 @@ class TimelineEvent(TypedDict):
     #: it.
     about: str
     about_id: str
+    #: True if the event is the rejection of a command, or of a benefit of a cart.
+    refused: bool
+    #: For the refusal of a code, its exact reason, such as BELOW_MINIMUM. Empty if the caller may not know it.
+    cause: str
 
 
 class GetJobResponse(TypedDict):
@@ -3990,6 +3999,11 @@ class GetApprovalResponse(TypedDict):
     approve_denied: bool
     #: True if the rule does not let the caller reject it.
     reject_denied: bool
+    #: True if the caller has proposed the request, and must withdraw it with Reject in order to ask for the same
+    #: again.
+    blocks_caller: bool
+    #: For goodwill that the console has asked for, the customer whose wallet would get it.
+    customer: str
 
 
 class ApproveResponse(TypedDict):
@@ -4603,6 +4617,16 @@ class GetCaseResponse(TypedDict):
     reservations: List[Reservation]
     timeline: List[TimelineEvent]
     payments: List[Payment]
+    #: The fact of an open case, for RetryFact and ResolveFact. Empty if the case is about no fact.
+    fact_source: str
+    fact_event_id: str
+    #: How many approvals ResolveFact would wait for, because it writes money off or accepts a shortfall.
+    resolve_approvals_required: int
+    #: The request to run the repair or to resolve the fact, if one was made. It may have been rejected, or have
+    #: expired.
+    approval_id: str
+    #: True if that request has other terms than the suggested repair, such as another revision.
+    approval_differs: bool
 
 
 class StoredRow(TypedDict):
@@ -4969,6 +4993,8 @@ class CodeBatch(TypedDict):
     #: The codes that have a held or committed use, as of a second or two ago. Set by GetCodeBatch and
     #: ListCodeBatches.
     redeemed: int
+    #: What a new cart gets for an unused code of a completed batch. Set by GetCodeBatch and ListCodeBatches.
+    availability: Availability
 
 
 class GenerateCodesResponse(TypedDict):
@@ -5294,6 +5320,11 @@ class EraseCustomerResponse(TypedDict):
 
 class GetErasureResponse(TypedDict):
     erasure: NotRequired[Erasure]
+    #: Up to 50 erasures that have not ended, oldest first, and whether there are others.
+    unfinished: List[Erasure]
+    more_unfinished: bool
+    #: Describes each region that an erasure in this region does not reach.
+    other_regions: List[str]
 
 
 class CodeRecord(TypedDict, total=False):

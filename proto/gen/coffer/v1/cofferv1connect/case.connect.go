@@ -88,7 +88,7 @@ type CaseServiceClient interface {
 	// the export offline.
 	ExportCase(context.Context, *v1.ExportCaseRequest) (CaseServiceExportCaseClientStream, error)
 	// CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with a
-	// settle_command cannot be dismissed; run that command instead.
+	// settle_command cannot be dismissed; run that command instead. An open request to repair the case ends with it.
 	//
 	// An altered ledger is never repaired. Once its case is closed, the audit lists the fault as known, and any other
 	// fault opens a new case. The approval rule for APPROVAL_OPERATION_ACKNOWLEDGE applies to closing such a case.
@@ -136,7 +136,7 @@ type CaseServiceHandler interface {
 	// the export offline.
 	ExportCase(context.Context, *v1.ExportCaseRequest, CaseServiceExportCaseServerStream) error
 	// CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with a
-	// settle_command cannot be dismissed; run that command instead.
+	// settle_command cannot be dismissed; run that command instead. An open request to repair the case ends with it.
 	//
 	// An altered ledger is never repaired. Once its case is closed, the audit lists the fault as known, and any other
 	// fault opens a new case. The approval rule for APPROVAL_OPERATION_ACKNOWLEDGE applies to closing such a case.
