@@ -24,7 +24,7 @@ type Standing struct {
 
 	// Caps has the usage of the active limits that count all customers together.
 	Caps []limits.Usage
-	// RefusesForFunds is set if a campaign cannot pay a usual discount, and its latest hold was refused for funds.
+	// RefusesForFunds is set if a campaign has refused a cart for funds, and cannot pay a usual discount.
 	RefusesForFunds bool
 
 	// Card is the current code of a gift card, or nil.
@@ -34,7 +34,7 @@ type Standing struct {
 }
 
 // Standings returns the standing of each of a tenant's budgets. Their reads overlap, and a campaign without limits
-// needs none from its first hold until half of its funds are gone.
+// needs none until half of its funds are gone.
 func (s *Store) Standings(ctx context.Context, budgets []*views.Budget) ([]Standing, error) {
 	all := make([]Standing, len(budgets))
 	var incomplete []*Standing
@@ -117,7 +117,7 @@ func (s *Store) findRefusing(ctx context.Context, all []Standing) error {
 		st := &all[i]
 		left := st.Total.Available
 		isRunning := st.Kind != ledger.KindWallet && st.State == ledger.BudgetOpen && (st.Policy.Ends.IsZero() || s.db.Now().Before(st.Policy.Ends))
-		mayBeShort := left > 0 && (left < st.Total.Funded-left || isUnused(st.Budget))
+		mayBeShort := left > 0 && left < st.Total.Funded-left
 
 		if isRunning && mayBeShort {
 			g.Go(func() (err error) {
@@ -129,48 +129,31 @@ func (s *Store) findRefusing(ctx context.Context, all []Standing) error {
 	return g.Wait()
 }
 
-func isUnused(campaign *views.Budget) bool { return campaign.Total.Available == campaign.Total.Funded }
-
 // recentHolds is the number of a campaign's latest holds that show what its carts ask for.
 const recentHolds = 10
 
-// refusesForFunds reports whether a campaign's latest hold was refused for funds, and what is left is less than a usual
-// discount: the median of its recent holds, and at least 1% of its funds.
+// refusesForFunds reports whether a campaign has refused a cart for funds, and what is left would be too little for over a
+// quarter of its recent holds. Which cart came last does not matter, or the state would change with every cart.
 //
-// A campaign of 12.00 has given a gift of 10.00. It refuses from the next such cart on, until a smaller one fits or 8.00
-// are added. A campaign with 2,000.00 left and holds of 20.00 does not, although one cart has asked for 3,000.00.
-//
-// A campaign of 5.00 has refused its first cart, which is all that is known of its carts. It refuses until its ledger
-// changes, as by a smaller cart or more funds.
+// A campaign of 12.00 has given 10.00, and refuses the next such cart. It still refuses after a discount of 0.50 has fitted.
+// A campaign with 2,000.00 left and holds of 20.00 does not, although one cart has asked for 3,000.00.
 func (s *Store) refusesForFunds(ctx context.Context, campaign *views.Budget) (bool, error) {
 	refusals, err := s.Calls.RefusalCounts(ctx, campaign.ID)
-	i := slices.IndexFunc(refusals, func(r calls.Refusal) bool { return r.Reason == ledger.InsufficientBudget })
-	if i < 0 {
+	if !slices.ContainsFunc(refusals, func(r calls.Refusal) bool { return r.Reason == ledger.InsufficientBudget }) {
 		return false, err
 	}
-	refusedAt := refusals[i].Calls.Last
 
-	// The index is optional, and the campaign must stay readable without it.
+	// The index is optional, and the campaign must stay readable without it. Then 1% of the funds counts as usual.
 	recent, _ := s.Lists.List(ctx, lists.Query{Budget: campaign.ID, NewestFirst: true}, db.Page{Size: recentHolds})
+	if len(recent.Found) == 0 {
+		return campaign.Total.Available < campaign.Total.Funded/100, ctx.Err()
+	}
 
-	var amounts []int64
+	tooLarge := 0
 	for _, found := range recent.Found {
-		hold := found.Reservation.Attempt(found.Attempt)
-		if hold.Created.After(refusedAt) {
-			return false, nil
+		if found.Reservation.Attempt(found.Attempt).Leg.Amount > campaign.Total.Available {
+			tooLarge++
 		}
-		amounts = append(amounts, hold.Leg.Amount)
 	}
-
-	if len(amounts) == 0 && isUnused(campaign) {
-		hasChangedSince := func(b ledger.Bucket) bool { return !b.Time.Before(refusedAt) }
-		return !slices.ContainsFunc(campaign.Buckets, hasChangedSince), ctx.Err()
-	}
-
-	usual := campaign.Total.Funded / 100
-	if len(amounts) > 0 {
-		slices.Sort(amounts)
-		usual = max(usual, amounts[(len(amounts)-1)/2])
-	}
-	return campaign.Total.Available < usual, ctx.Err()
+	return 4*tooLarge > len(recent.Found), nil
 }

@@ -36,7 +36,7 @@ var actions = map[string]action{
 	"create-limit": {cofferv1connect.LimitServiceCreateLimitProcedure, (*visit).confirmCreateLimit, (*visit).createLimit, "The limit was created. Attach it from a campaign's page."},
 	"change-limit": {cofferv1connect.LimitServiceCreateLimitProcedure, (*visit).confirmChangeLimit, (*visit).changeLimit, "The maximum was changed."},
 	"pause-limit":  {cofferv1connect.LimitServiceCreateLimitProcedure, (*visit).confirmPauseLimit, (*visit).pauseLimit, "The limit is paused."},
-	"resume-limit": {cofferv1connect.LimitServiceCreateLimitProcedure, (*visit).confirmResumeLimit, (*visit).resumeLimit, "The limit applies again."},
+	"resume-limit": {cofferv1connect.LimitServiceCreateLimitProcedure, (*visit).confirmResumeLimit, (*visit).resumeLimit, "The limit is no longer paused."},
 	"extra-use":    {cofferv1connect.LimitServiceUpdateLimitProcedure, (*visit).confirmExtraUse, (*visit).extraUse, "The customer has one more use, and can check out again."},
 
 	"limit-alerts":     {cofferv1connect.LimitServiceCreateLimitProcedure, (*visit).confirmLimitAlerts, (*visit).changeLimitAlerts, "The alerts were changed."},
@@ -66,7 +66,7 @@ var actions = map[string]action{
 	"defund":   {cofferv1connect.BudgetServiceDefundBudgetProcedure, (*visit).confirmDefund, (*visit).defund, "The funds were withdrawn."},
 	"fund":     {cofferv1connect.BudgetServiceFundBudgetProcedure, (*visit).confirmFund, (*visit).fund, "The funds were added."},
 	"freeze":   {cofferv1connect.BudgetServiceCreateBudgetProcedure, (*visit).confirmFreeze, (*visit).freeze, "The campaign is frozen."},
-	"unfreeze": {cofferv1connect.BudgetServiceUnfreezeBudgetProcedure, (*visit).confirmUnfreeze, (*visit).unfreeze, "The campaign is open again."},
+	"unfreeze": {cofferv1connect.BudgetServiceUnfreezeBudgetProcedure, (*visit).confirmUnfreeze, (*visit).unfreeze, "The campaign is no longer frozen."},
 	"update":   {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmUpdate, (*visit).update, "The changes were saved."},
 	"reshard":  {cofferv1connect.BudgetServiceReshardBudgetProcedure, (*visit).confirmReshard, (*visit).reshard, "The budget was resharded."},
 	"grant":    {cofferv1connect.CreditServiceGrantProcedure, (*visit).confirmGrant, (*visit).grant, "The credits were granted."},
@@ -85,7 +85,7 @@ var actions = map[string]action{
 	"wallet-alert": {cofferv1connect.CreditServiceUpdateWalletProcedure, (*visit).confirmAlert, (*visit).setAlert, "The alert was saved."},
 
 	"freeze-wallet":   {cofferv1connect.BudgetServiceFreezeBudgetProcedure, (*visit).confirmFreeze, (*visit).freeze, "The wallet is frozen."},
-	"unfreeze-wallet": {cofferv1connect.BudgetServiceUnfreezeBudgetProcedure, (*visit).confirmUnfreeze, (*visit).unfreeze, "The wallet is open again."},
+	"unfreeze-wallet": {cofferv1connect.BudgetServiceUnfreezeBudgetProcedure, (*visit).confirmUnfreeze, (*visit).unfreeze, "The wallet is no longer frozen."},
 
 	"refund":  {cofferv1connect.ReservationServiceReverseProcedure, (*visit).confirmRefund, (*visit).refund, "The amount was refunded."},
 	"release": {cofferv1connect.ReservationServiceReleaseProcedure, (*visit).confirmRelease, (*visit).release, "The hold was released."},

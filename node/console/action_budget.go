@@ -58,7 +58,7 @@ func (v *visit) confirmUnfreeze() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	form.Text = "New orders will be accepted again."
+	form.Text = "The freeze will no longer stop new orders."
 	return form, v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Unfreeze{
 		Unfreeze: &cofferv1.UnfreezeBudgetRequest{Budget: v.arg("id"), IdempotencyKey: v.key},
 	}})

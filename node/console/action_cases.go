@@ -63,8 +63,7 @@ var retryFacts = caseBatch{
 		return c.GetEvidence(), nil
 	},
 	apply: func(v *visit, res *cofferv1.GetCaseResponse) error {
-		source, event := v.factOf(res.GetCase())
-		_, err := v.facts.RetryFact(v.ctx, &cofferv1.RetryFactRequest{Source: source, EventId: event})
+		_, err := v.facts.RetryFact(v.ctx, &cofferv1.RetryFactRequest{Source: res.GetFactSource(), EventId: res.GetFactEventId()})
 		return err
 	},
 }

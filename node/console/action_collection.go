@@ -212,7 +212,7 @@ func (v *visit) confirmWriteOff() (*confirmation, error) {
 		return nil, notFoundError("This case is not about money to collect.")
 	}
 
-	source, event := v.factOf(c)
+	source, event := res.GetFactSource(), res.GetFactEventId()
 	if event == "" {
 		return nil, notFoundError("This money is collected, or has another date. Open the order again.")
 	}
@@ -227,5 +227,6 @@ func (v *visit) confirmWriteOff() (*confirmation, error) {
 		Changes: []change{{"To collect", amount, money.Text(0, c.GetCurrency())}},
 		Back:    v.To("case", "id", c.GetCaseId()),
 	}
-	return form, v.noteWaiverApproval(form, c)
+	form.announceApprovals(int(res.GetResolveApprovalsRequired()))
+	return form, nil
 }

@@ -71,15 +71,22 @@ func (v *visit) warnOfUnknownCustomer(form *confirmation) error {
 }
 
 // assignedWallets returns the random names of a customer's wallets.
-func (v *visit) assignedWallets(customer string) ([]string, error) {
-	names, err := v.server.Privacy().AssignedWallets(v.ctx, v.Tenant, customer)
-	return names, v.storeError(err)
+func (v *visit) assignedWallets(customer string) (names []string, _ error) {
+	if customer == "" { // that would list all wallets
+		return nil, nil
+	}
+
+	res, err := v.credits.ListWallets(v.ctx, &cofferv1.ListWalletsRequest{Customer: customer})
+	for _, w := range res.GetWallets() {
+		names = append(names, w.GetWallet())
+	}
+	return names, ignoreFailedLookup(err)
 }
 
 // naming returns how a new goodwill wallet is named. A shop that began with an earlier release may charge it by the
 // customer's ID, so that stays its default.
 func (v *visit) naming() (string, error) {
-	upgraded, err := v.server.Privacy().PredatesAssignedWallets(v.ctx)
+	upgraded, err := v.server.PredatesAssignedWallets(v.ctx)
 	if upgraded {
 		return cmp.Or(v.arg("naming"), namedByCustomer), nil
 	}

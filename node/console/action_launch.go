@@ -114,7 +114,9 @@ func (v *visit) confirmCampaign() (*confirmation, error) {
 		form.TryURL = v.draftURL(launched, "")
 
 		form.Text, form.Summary, form.Notes = launchSentence(c), append(v.campaignSummary(c), rivals...), launchNotes(c)
-		return v.previewFirstFunds(form, m.GetCurrency(), c.Funds)
+		return v.previewFirstFunds(form, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Fund{
+			Fund: &cofferv1.FundBudgetRequest{Budget: m.GetBudget(), Currency: m.GetCurrency(), AmountMinor: c.Funds, IdempotencyKey: v.key},
+		}})
 	}), nil
 }
 
@@ -295,12 +297,11 @@ func (v *visit) campaignSummary(c *launch.Launch) []labeledText {
 	summary := []labeledText{
 		{"Campaign", strings.TrimSuffix(c.Budget.GetBudget()+", "+c.Budget.GetDisplayName(), ", ")},
 		{"Budget", money.Text(c.Funds, c.Budget.GetCurrency())},
-		{"Limits", cmp.Or(strings.Join(limits, ", "), "none besides the budget")},
+		limitsTerm(limits),
 		{"Codes", cmp.Or(codesText(c.Codes), "none")},
 		{"Discount data", c.Codes.Payload},
-		{"Starts", cmp.Or(displayTime(c.Budget.GetStartTime(), zone), "now")},
-		{"Ends", cmp.Or(displayTime(c.Budget.GetEndTime(), zone), "never")},
 	}
+	summary = append(summary, scheduleTerms(&cofferv1.Budget{StartTime: c.Budget.GetStartTime(), EndTime: c.Budget.GetEndTime()}, zone)...)
 	if v.arg("each") != "" {
 		summary = append(summary, labeledText{"Checkout must send", "the customer's ID, as the attribute " + customerAttribute})
 	}

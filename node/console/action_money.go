@@ -91,6 +91,8 @@ func whenFundsPay(b *cofferv1.Budget) string {
 		return "The campaign is frozen. No order can spend the funds until you unfreeze it."
 	case row.UsesAreGone():
 		return "The campaign has no uses left. No order can spend the funds until you raise its limit."
+	case row.State == "used up":
+		return "The campaign's codes are all used. No order can spend the funds until you add codes."
 	case row.State == "scheduled", row.State == "not funded" && b.GetStartTime() != nil:
 		return "The funds can be spent from the campaign's start on."
 	case row.State == soldOut && len(b.GetLimits()) > 0:

@@ -1,12 +1,7 @@
 package console
 
 import (
-	"slices"
-
-	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/approval"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // maxRepairCandidates bounds the cases that are read for one request.
@@ -51,7 +46,7 @@ func (row *approvalRow) AmountNote() string {
 
 func (row *approvalRow) load(v *visit, r *cofferv1.Approval) error {
 	row.Approval, row.Summary = r, approvalSummary(r)
-	row.Open = r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED
+	row.Open = isWaiting(r)
 	if !row.Open || r.GetOrderId() == "" || !v.CanSee("cases") {
 		return nil
 	}
@@ -68,28 +63,25 @@ func (row *approvalRow) load(v *visit, r *cofferv1.Approval) error {
 		if err != nil {
 			return err
 		}
-		row.matchCase(v.Tenant, res)
+		row.matchCase(res)
 	}
 	return err
 }
 
-// matchCase takes the case's description if its repair leads to this request.
-func (row *approvalRow) matchCase(tenant string, res *cofferv1.GetCaseResponse) {
-	if lacksAnswer(res.GetRepair()) { // the description assumes this answer
-		res.GetRepair().GetReversePayment().Wallets = cofferv1.ReversalWallets_REVERSAL_WALLETS_KEEP
-	}
+// isWaiting reports whether a request, which may be nil, can still take effect.
+func isWaiting(r *cofferv1.Approval) bool {
+	return r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED
+}
 
-	suggested, invalid := convert.CommandOf(tenant, res.GetRepair())
-	if invalid != nil || approval.IDOf(&suggested) != row.GetApprovalId() {
+// matchCase takes the case's description if its repair has led to this request.
+func (row *approvalRow) matchCase(res *cofferv1.GetCaseResponse) {
+	isRepair := res.GetRepair() != nil && waiverOf(row.Approval) == ""
+	if !isRepair || res.GetApprovalId() != row.GetApprovalId() {
 		return
 	}
-	row.Case, row.Repair = res.GetCase(), capitalize(res.GetRepairText())+"."
 
-	// The requester can name another revision or amount under the same ID.
-	same := func(a ledger.Value, b *cofferv1.ApprovalValue) bool {
-		return a.Field == b.GetField() && a.Value == b.GetValue()
-	}
-	if !slices.EqualFunc(suggested.Values(), row.GetValues(), same) {
+	row.Case, row.Repair = res.GetCase(), capitalize(res.GetRepairText())+"."
+	if res.GetApprovalDiffers() {
 		row.Repair += " The request differs from this suggestion, so check its terms."
 	}
 }

@@ -150,25 +150,3 @@ func termOf(name, value, currency string) (label, text string) {
 		return money.Field(name, value, currency)
 	}
 }
-
-// noteWaiverApproval adds to form whether giving up the amount of a case will wait for approval. It has no preview, and the
-// rules for refunds apply to it.
-func (v *visit) noteWaiverApproval(form *confirmation, c *cofferv1.Case) error {
-	res, err := v.approvals.GetApprovalPolicy(v.ctx, &cofferv1.GetApprovalPolicyRequest{})
-
-	note := ""
-	for _, rule := range res.GetPolicy().GetRules() {
-		isForRefunds := rule.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_REFUND
-		switch {
-		case !isForRefunds, rule.GetCurrency() != "" && rule.GetCurrency() != c.GetCurrency():
-		case c.GetAmountMinor() > rule.GetAboveMinor():
-			note = " This will wait for approval."
-		case note == "":
-			note = " This will wait for approval if it exceeds " + money.Text(rule.GetAboveMinor(), c.GetCurrency()) +
-				" together with the order's earlier refunds and write-offs."
-		}
-	}
-
-	form.Text += note
-	return ignoreFailedLookup(err)
-}

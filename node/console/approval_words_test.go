@@ -43,7 +43,7 @@ func TestApprovalNamesAWriteOffThatIsStale(t *testing.T) {
 	b, approver := s.as(t, "operator"), s.as(t, "approver")
 
 	form := b.open(strings.Replace(b.overdueCase(), "case", "write-off", 1))
-	form.has(t, "This will wait for approval.")
+	form.has(t, "This will wait for 1 approval.")
 	request := b.fill(form, "reason", "bankrupt")
 	request.unfolded().omits(t, "-collect", "Waiver")
 	b.open(invoicePage).has(t, "Write off the rest of order invoice</a>, 90.00 BRL")

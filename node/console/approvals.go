@@ -52,6 +52,8 @@ type approvalData struct {
 	MayWithdraw bool
 	// Customer is whom the request concerns, if that is known and the user may see customers.
 	Customer string
+	// Campaign is nil unless the request is about a campaign.
+	Campaign *requestedCampaign
 	// Terms lists the request's details.
 	Terms []labeledText
 	// Offers has the sentences of a request about a campaign or a code.
@@ -78,14 +80,21 @@ func (v *visit) approval() (*page, error) {
 		return nil, err
 	}
 
+	if d.Campaign, err = v.requestCampaign(r); err != nil {
+		return nil, err
+	}
+
 	d.MayApprove = v.Can("approve") && !res.GetApproveDenied()
 	mayEnd, isOwn := v.Can("reject") && !res.GetRejectDenied(), slices.ContainsFunc(r.GetProposers(), v.isUser)
 	d.MayReject = mayEnd && !isOwn
-	d.MayWithdraw = mayEnd && isOwn && (d.Open || v.blocksProposer(r))
+	d.MayWithdraw = mayEnd && isOwn && (d.Open || res.GetBlocksCaller())
 	if r.GetTotalMinor() != r.GetAmountMinor() {
 		d.Terms = append(d.Terms, labeledText{"Including earlier amounts", money.Text(r.GetTotalMinor(), r.GetCurrency())})
 	}
-	d.Terms = append(d.Terms, labeledText{"Campaign or wallet", r.GetBudget()}, labeledText{"Reference", requestReference(r)})
+	if d.Campaign == nil {
+		d.Terms = append(d.Terms, labeledText{"Campaign or wallet", r.GetBudget()})
+	}
+	d.Terms = append(d.Terms, labeledText{"Reference", requestReference(r)})
 	d.Terms = append(d.Terms, requestTerms(r, cmp.Or(r.GetCurrency(), d.Case.GetCurrency()))...)
 	if p := r.GetPolicy(); p != nil && len(p.GetRules()) == 0 {
 		d.Terms = append(d.Terms, labeledText{"Rules", "none: only the requests of proposers need approval"})
@@ -141,6 +150,14 @@ func (v *visit) approvalForm(verb string) (*confirmation, *cofferv1.Approval, er
 	}
 	form.Summary = append(form.Summary, requestOffers(r)...)
 
+	campaign, err := v.requestCampaign(r)
+	if err != nil {
+		return nil, nil, err
+	}
+	if campaign != nil {
+		form.Summary = append(form.Summary, campaign.Terms...)
+	}
+
 	if row.Case != nil {
 		form.Text += " " + row.Repair
 	}
@@ -195,12 +212,6 @@ func (v *visit) approve() (string, error) {
 func (v *visit) isUser(name string) bool {
 	person, _, _ := strings.Cut(name, "/") // an API key acts as PERSON/KEY
 	return person == auth.HolderIn(v.ctx)
-}
-
-// blocksProposer reports whether a proposer must withdraw a rejected request in order to ask again.
-func (v *visit) blocksProposer(r *cofferv1.Approval) bool {
-	isRejected := r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_REJECTED
-	return isRejected && r.GetExpireTime().AsTime().After(v.now)
 }
 
 func (v *visit) confirmWithdraw() (*confirmation, error) {

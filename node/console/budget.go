@@ -133,26 +133,6 @@ func (d *campaignPage) Discounts() map[string][]string {
 	return all
 }
 
-// HasReachedLimit reports whether a limit on all customers has too little left for another use.
-func (d *campaignPage) HasReachedLimit() bool {
-	return slices.ContainsFunc(d.Limits, func(l limitRow) bool {
-		isReached := l.usage.GetLeft() == 0 || l.usage.GetCurrency() != "" && l.usage.GetLeft() < d.GetDiscount().GetAmountMinor()
-		return l.usage != nil && isReached
-	})
-}
-
-// UnpaidTier returns the lowest amount off of a tier that an open campaign cannot pay, or 0.
-func (d *campaignPage) UnpaidTier() int64 {
-	offer := d.GetDiscount()
-	for _, tier := range offer.GetTiers() {
-		off := min(tier.GetAmountMinor(), cmp.Or(offer.GetCapMinor(), tier.GetAmountMinor()))
-		if d.State == "open" && off > d.GetBalances().GetAvailableMinor() {
-			return off
-		}
-	}
-	return 0
-}
-
 // loadSpending adds the forecast and the chart.
 func (d *campaignPage) loadSpending(b *cofferv1.Budget) error {
 	d.budgetRow = budgetRowOf(b)

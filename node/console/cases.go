@@ -99,6 +99,8 @@ type caseData struct {
 	// SubjectLink links to the case's subject. Source and Event identify its fact, if any.
 	SubjectLink   link
 	Source, Event string
+	// Request is nil unless somebody has asked for approval to settle the case.
+	Request *cofferv1.Approval
 	// Timeline is the history of the case's order.
 	Timeline []timelineRow
 }
@@ -113,6 +115,9 @@ func (v *visit) casePage() (*page, error) {
 	if !v.Can("repair-case") {
 		res.RepairText = ""
 	}
+	if d.Request, err = v.caseRequest(res); err != nil {
+		return nil, err
+	}
 	d.Timeline = timelineRows(res.GetTimeline(), res.GetReservations())
 	switch kind := c.GetKind(); {
 	case kind == "SAGA_STUCK" && v.CanSee("saga"):
@@ -124,27 +129,28 @@ func (v *visit) casePage() (*page, error) {
 	case kind == "EVENTS_PARKED" && v.CanSee("sink"):
 		d.SubjectLink = link{To: v.To("sink", "id", c.GetSubject()), Name: "Open the sink"}
 	case kind == factException, kind == "PAID_TWICE":
-		d.Source, d.Event = v.factOf(c)
+		d.Source, d.Event = res.GetFactSource(), res.GetFactEventId()
 	case strings.HasPrefix(c.GetSettleCommand(), "coffer payment"):
 		d.SubjectLink = link{To: v.To("payments", "order", c.GetOrderId()), Name: "Open the order's payments"}
 	}
 	return &page{Title: caseTitle(c), Area: "Cases", Name: "case", Data: d, CLI: "coffer case get " + shellQuote(id)}, nil
 }
 
-// factOf finds the fact of a FACT_EXCEPTION case. The case's subject has the form SOURCE/EVENT. Both parts may contain
-// slashes, so factOf tries each slash as the separator.
-func (v *visit) factOf(c *cofferv1.Case) (source, event string) {
-	subject := c.GetSubject()
-	for i := range subject {
-		if subject[i] != '/' {
-			continue
-		}
-		res, err := v.facts.GetFact(v.ctx, &cofferv1.GetFactRequest{Source: subject[:i], EventId: subject[i+1:]})
-		if f := res.GetFact(); err == nil && f.GetFact().GetOrderId() == c.GetOrderId() && f.GetState() == cofferv1.FactState_FACT_STATE_EXCEPTION {
-			return subject[:i], subject[i+1:]
-		}
+// caseRequest returns the request to settle a case, or nil if there is none that the user may see.
+func (v *visit) caseRequest(res *cofferv1.GetCaseResponse) (*cofferv1.Approval, error) {
+	if res.GetApprovalId() == "" {
+		return nil, nil
 	}
-	return "", ""
+	got, err := v.approvals.GetApproval(v.ctx, &cofferv1.GetApprovalRequest{ApprovalId: res.GetApprovalId()})
+	return got.GetApproval(), ignoreFailedLookup(err)
+}
+
+// Rejection returns the event that has rejected the case's request, or nil.
+func (d *caseData) Rejection() *cofferv1.ApprovalEvent {
+	if d.Request.GetState() != cofferv1.ApprovalState_APPROVAL_STATE_REJECTED {
+		return nil
+	}
+	return d.Request.GetStory()[len(d.Request.GetStory())-1]
 }
 
 // caseSubject returns the subject of a case, or "" if that is the case's order or an ID that Coffer has made up for it.
@@ -168,7 +174,17 @@ func (v *visit) confirmCloseCase() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
+	request, err := v.caseRequest(res)
+	if err != nil {
+		return nil, err
+	}
+
+	var notes []string
+	if isWaiting(request) {
+		notes = []string{"Closing the case also ends the request to repair it."}
+	}
 	return &confirmation{
+		Notes: notes,
 		Title: "Close case: " + caseTitle(res.GetCase()), Area: "Cases", Button: "Close case", Back: v.To("case", "id", id),
 		Text:   capitalize(res.GetCase().GetEvidence()) + ". Closing the case moves no money, so explain why no repair is needed. The same discrepancy does not reopen it.",
 		Fields: []field{reasonField(v, "Saved with the case"), {Name: "seen", Value: res.GetCase().GetDigest(), Hidden: true}},

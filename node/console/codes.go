@@ -7,7 +7,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -37,9 +36,7 @@ func (v *visit) campaignCodes(budget string) (c campaignCodes, err error) {
 	var g errgroup.Group
 	g.Go(func() error {
 		res, err := v.coupons.ListCodeBatches(v.ctx, &cofferv1.ListCodeBatchesRequest{Budget: budget, PageSize: 1000})
-		if len(res.GetBatches()) > 0 {
-			c.Batches, err = v.batchRows(budget, res.GetBatches())
-		}
+		c.Batches = batchRows(res.GetBatches())
 		return err
 	})
 	g.Go(func() error {
@@ -53,27 +50,25 @@ func (v *visit) campaignCodes(budget string) (c campaignCodes, err error) {
 	return c, err
 }
 
-func (v *visit) batchRows(budget string, batches []*cofferv1.CodeBatch) ([]batchRow, error) {
-	states, err := v.server.BatchAvailability(v.ctx, ledger.ParseBudget(v.Tenant, budget), batches)
-	if err != nil {
-		return nil, v.storeError(err)
-	}
-
+func batchRows(batches []*cofferv1.CodeBatch) []batchRow {
 	rows := make([]batchRow, len(batches))
 	for i, b := range batches {
 		share := 100 * float64(b.GetRedeemed()) / float64(max(1, b.GetDone()))
 		rows[i] = batchRow{b, enumLabel(b.GetState()), fmt.Sprintf("%.1f%%", share)}
 		if b.GetState() == cofferv1.CodeBatchState_CODE_BATCH_STATE_COMPLETED {
-			rows[i].State = enumLabel(states[i])
+			rows[i].State = enumLabel(b.GetAvailability())
 		}
 	}
-	return rows, nil
+	return rows
 }
 
 // customerLimit returns a code's maximum per customer as a limit, so that both are described in the same words.
 func customerLimit(c *cofferv1.Coupon) *cofferv1.Limit {
 	t := c.GetTerms()
-	return &cofferv1.Limit{Limit: c.GetCodeId(), By: []string{customerAttribute}, Max: new(t.GetUsesPerCustomer()), Fold: t.GetFold()}
+	return &cofferv1.Limit{
+		Limit: c.GetCodeId(), By: []string{customerAttribute}, Max: new(t.GetUsesPerCustomer()), Fold: t.GetFold(),
+		Availability: cofferv1.Availability_AVAILABILITY_ACTIVE, // it has no pause and no dates of its own
+	}
 }
 
 // maskedCode names a code in titles, which browsers keep in their history.
@@ -248,6 +243,12 @@ func (v *visit) addCodes() (string, error) {
 		return "", err
 	}
 	err = c.Create(v.ctx, v.launchAPI(), v.arg("id"), v.newBatchID())
+	switch {
+	case err == nil && c.HadShared && c.Unique > 0:
+		return v.To("budget", "id", v.arg("id"), "unpriced", unpriced(c.Payload, b), "done", addedOnlySingleUse), nil
+	case err == nil && c.HadShared:
+		return v.To("budget", "id", v.arg("id"), "done", repeatedCode), nil
+	}
 	return v.successURL(err, "budget", "id", v.arg("id"), "unpriced", unpriced(c.Payload, b))
 }
 

@@ -138,7 +138,7 @@ func TestActions(t *testing.T) {
 	}{
 		{"fund?id=SPRING", []string{"amount", "12.34", "reason", "the weekend"}, []string{"The funds were added.", "1,012.34"}},
 		{"freeze?id=SPRING", []string{"reason", "a wrong coupon"}, []string{"The campaign is frozen.", "frozen", "Unfreeze…"}},
-		{"unfreeze?id=SPRING", []string{"reason", "it is right now"}, []string{"The campaign is open again."}},
+		{"unfreeze?id=SPRING", []string{"reason", "it is right now"}, []string{"The campaign is no longer frozen.", ">open<"}},
 		{"update?id=SPRING", []string{"name", "Spring sale", "spent", "80", "dry", "2h", "until", "2030-01-02T03:04", "late", "is refused", "reason", "a better deal"}, []string{
 			"The changes were saved.", "Spring sale", "Alert when spent or held</span> 80 %", "2 Jan 2030, 03:04:00 UTC", "A payment after the hold expires: opens a case for review → is refused", "a better deal (operator)",
 		}},
@@ -148,7 +148,7 @@ func TestActions(t *testing.T) {
 		{"grant?id=acme", []string{"amount", "3", "days", "40", "notice", "30", "reason", "a voucher"}, []string{"The credits were granted.", "a voucher (operator)"}},
 		{"wallet-debt?id=acme", []string{"amount", "300", "settle", "the debt cap", "reason", "long tasks"}, []string{"The debt policy was saved.", "settlements may owe up to 300"}},
 		{"wallet-debt?id=acme", []string{"amount", "", "settle", "the debt cap", "reason", "trusted"}, []string{"The debt policy was saved.", "settlements may owe any amount"}},
-		{"refund-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it crashed"}, []string{"The charge was refunded.", "Failed: refunded 20 CREDIT", "it crashed (operator)"}},
+		{"refund-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it crashed"}, []string{"The charge was refunded.", "Refunded 20 CREDIT", "it crashed (operator)"}},
 		{"reclaim-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it did not"}, []string{"The amount was charged again.", "it did not (operator)"}},
 		{"release-job?id=j-2&benefit=$job&attempt=1", []string{"reason", "it never ran"}, []string{"The hold was released.", "Released 30 CREDIT", "it never ran (operator)"}},
 		{"reclaim?id=o-2&benefit=coupon&attempt=1", []string{"amount", "2.50", "payment", "p-9", "reason", "paid at last"}, []string{"The funds were reclaimed", "Reclaimed 2.50 BRL (operation p-9)"}},

@@ -1,5 +1,6 @@
 // Package console serves a node's web UI for support staff, promotion managers, operators and finance. It calls the
-// rpc services in process, with the user's token, roles and tenant. It has no business logic and stores nothing.
+// rpc services in process, with the user's token, roles and tenant. It has no business logic and stores nothing. A page shows
+// a state and computes none; TestConsoleUsesOnlyTheAPI lists the few things that it does not get from the API.
 //
 //	browser ──▶ Console ── authenticate ──▶ rpc.Server.Person (session and current token)
 //	               ├─ GET a page     ──▶ calls    ──▶ html/template

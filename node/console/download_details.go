@@ -97,16 +97,24 @@ type batchCodeRecord struct {
 	End      int64  `parquet:"end_time,optional,timestamp(millisecond)"`
 }
 
-// batchCodeRecords returns a page of the codes of a batch. They are whole only for the roles that may read them.
+// batchCodeRecords returns a page of the codes of a batch.
 func (v *visit) batchCodeRecords(token string) (rows []batchCodeRecord, next string, _ error) {
 	got, err := v.coupons.GetCodeBatch(v.ctx, &cofferv1.GetCodeBatchRequest{BatchId: v.arg("batch")})
 	if err != nil {
 		return nil, "", err
 	}
 
-	b := got.GetBatch()
+	return v.readCodeRecords(got.GetBatch().GetBudget(), got.GetBatch().GetBatchId(), token)
+}
+
+func (v *visit) codeRecords(token string) (rows []batchCodeRecord, next string, _ error) {
+	return v.readCodeRecords(v.arg("budget"), "", token)
+}
+
+// readCodeRecords returns a page of a campaign's codes. They are whole only for the roles that may read them.
+func (v *visit) readCodeRecords(budget, batch, token string) (rows []batchCodeRecord, next string, _ error) {
 	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{
-		Budget: b.GetBudget(), BatchId: b.GetBatchId(), PageSize: downloadPageSize, PageToken: token, Complete: true,
+		Budget: budget, BatchId: batch, PageSize: downloadPageSize, PageToken: token, Complete: true,
 	})
 	for _, c := range res.GetCoupons() {
 		rows = append(rows, batchCodeRecord{

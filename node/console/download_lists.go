@@ -30,6 +30,8 @@ func (v *visit) sendList(f *attachment) error {
 		return writeList(f, v.totalRecords)
 	case "batch":
 		return writeList(f, v.batchCodeRecords)
+	case "codes":
+		return writeList(f, v.codeRecords)
 	case "limits":
 		return writeList(f, v.limitRecords)
 	case "cases":
@@ -184,7 +186,7 @@ type limitRecord struct {
 func (v *visit) limitRecords(token string) (rows []limitRecord, next string, err error) {
 	res, err := v.limits.ListLimits(v.ctx, &cofferv1.ListLimitsRequest{PageSize: downloadPageSize, PageToken: token})
 	for _, l := range res.GetLimits() {
-		rows = append(rows, limitRecord{l.GetLimit(), v.LimitState(l), limitText(l)})
+		rows = append(rows, limitRecord{l.GetLimit(), enumLabel(l.GetAvailability()), limitText(l)})
 	}
 	return rows, res.GetNextPageToken(), err
 }

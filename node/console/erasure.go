@@ -2,12 +2,10 @@ package console
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/privacy"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
@@ -57,11 +55,11 @@ func (v *visit) confirmErase() (*confirmation, error) {
 		},
 	}
 
-	regions, err := v.server.OtherRegions(v.ctx)
+	res, err := v.customers.GetErasure(v.ctx, &cofferv1.GetErasureRequest{Unfinished: true})
 	if err != nil {
-		return nil, v.storeError(err)
+		return nil, err
 	}
-	if len(regions) > 0 {
+	if regions := res.GetOtherRegions(); len(regions) > 0 {
 		hint := "Repeat the erasure in " + strings.Join(regions, ", and in ")
 		form.Fields = append(form.Fields, checkbox("this_region", "Erase only in this region", hint, v.arg("this_region") == checkedValue))
 	}
@@ -98,18 +96,8 @@ func (v *visit) unfinishedErasures() (*erasureList, error) {
 		return nil, nil // the page has no list
 	}
 
-	tasks, err := v.server.Privacy().Unfinished(v.ctx, v.Tenant, pageSize+1)
-	if err != nil {
-		return nil, v.storeError(err)
-	}
-
-	list := &erasureList{More: len(tasks) > pageSize}
-	slices.SortFunc(tasks, func(a, b schema.Erasure) int { return a.Created.Compare(b.Created) })
-	list.Rows, err = mapConcurrently(tasks[:min(len(tasks), pageSize)], func(task schema.Erasure) (*cofferv1.Erasure, error) {
-		res, err := v.customers.GetErasure(v.ctx, &cofferv1.GetErasureRequest{ErasureId: task.ID})
-		return res.GetErasure(), err
-	})
-	return list, err
+	res, err := v.customers.GetErasure(v.ctx, &cofferv1.GetErasureRequest{Unfinished: true})
+	return &erasureList{Rows: res.GetUnfinished(), More: res.GetMoreUnfinished()}, err
 }
 
 func (v *visit) erasure() (*page, error) {

@@ -230,7 +230,15 @@ func (v *visit) confirmRetry() (*confirmation, error) {
 
 func (v *visit) retry() (string, error) {
 	_, err := v.sinks.RetryParked(v.ctx, &cofferv1.RetryParkedRequest{Sink: v.arg("sink"), Key: v.arg("id")})
-	return v.successURL(err, "sink", "id", v.arg("sink"))
+	if err != nil {
+		return "", err
+	}
+
+	res, _ := v.sinks.GetSink(v.ctx, &cofferv1.GetSinkRequest{Name: v.arg("sink")}) // the sink's page shows an error
+	if res.GetSink().GetState() == cofferv1.SinkState_SINK_STATE_PAUSED {
+		return v.To("sink", "id", v.arg("sink"), "done", awaitsResume), nil
+	}
+	return v.successURL(nil, "sink", "id", v.arg("sink"))
 }
 
 func (v *visit) confirmSkip() (*confirmation, error) {

@@ -76,19 +76,6 @@ func limitAmount(n int64, currency string) string {
 	return money.Text(n, currency)
 }
 
-// LimitState returns a limit's display state.
-func (v *visit) LimitState(l *cofferv1.Limit) string {
-	switch {
-	case l.GetPaused():
-		return "paused"
-	case v.now.Before(l.GetStartTime().AsTime()):
-		return "scheduled"
-	case l.GetEndTime() != nil && !v.now.Before(l.GetEndTime().AsTime()):
-		return "ended"
-	}
-	return "active"
-}
-
 func (v *visit) limitList() (*page, error) {
 	res, err := v.limits.ListLimits(v.ctx, &cofferv1.ListLimitsRequest{PageSize: pageSize, PageToken: v.arg("page")})
 	if err != nil {

@@ -68,15 +68,15 @@ func (s orderSummary) Bill() bill {
 
 	var discounts, wallets []*benefitRow
 	for _, p := range s.BenefitRows {
-		amount, back := p.GetAmountMinor(), p.GetReversedMinor()
+		amount, spent, back := p.GetAmountMinor(), p.GetCommittedMinor(), p.GetReversedMinor()
 		if p.GetCurrency() != o.GetCurrency() { // points do not lower a total in money
-			amount, back = 0, 0
+			amount, spent, back = 0, 0, 0
 		}
 		r.ToPay -= amount - back
 
 		if p.IsWallet {
 			wallets = append(wallets, p)
-			r.FromWallets += amount
+			r.FromWallets += spent
 			r.ToWallets += back
 		} else {
 			discounts = append(discounts, p)

@@ -73,20 +73,20 @@ func (v *visit) caseLinks(ids []string) (links []caseLink) {
 func (d *caseData) Acceptable() bool { return slices.Contains(verdictCases, d.GetCase().GetKind()) }
 
 // verdictCase returns the case that the request names, if it is one of verdictCases.
-func (v *visit) verdictCase() (*cofferv1.Case, error) {
+func (v *visit) verdictCase() (*cofferv1.GetCaseResponse, error) {
 	res, err := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: v.arg("id")})
 	if err == nil && !slices.Contains(verdictCases, res.GetCase().GetKind()) {
 		return nil, notFoundError("This case is not about a difference in what was paid.")
 	}
-	return res.GetCase(), err
+	return res, err
 }
 
 func (v *visit) confirmAcceptDifference() (*confirmation, error) {
-	c, err := v.verdictCase()
+	res, err := v.verdictCase()
 	if err != nil {
 		return nil, err
 	}
-	source, event := v.factOf(c)
+	c, source, event := res.GetCase(), res.GetFactSource(), res.GetFactEventId()
 	if event == "" {
 		return nil, notFoundError("This difference is settled or has changed. Open the order again.")
 	}
@@ -99,10 +99,8 @@ func (v *visit) confirmAcceptDifference() (*confirmation, error) {
 		},
 		Back: v.To("order", "id", c.GetOrderId()),
 	}
-	if c.GetKind() == "UNDERPAID" {
-		err = v.noteWaiverApproval(form, c)
-	}
-	return form, err
+	form.announceApprovals(int(res.GetResolveApprovalsRequired()))
+	return form, nil
 }
 
 func (v *visit) acceptDifference() (string, error) {

@@ -8,6 +8,10 @@ const (
 	repairsPending  = "repairs-pending"
 	undoneInPart    = "undone-in-part"
 	gaveGoodwill    = "gave-goodwill"
+
+	repeatedCode       = "repeated-code"
+	addedOnlySingleUse = "added-only-single-use"
+	awaitsResume       = "awaits-resume"
 )
 
 // otherOutcomes holds their messages.
@@ -18,4 +22,8 @@ var otherOutcomes = map[string]string{
 	repairsPending:  "The repairs that need approval are waiting for it. Their cases stay open until then.",
 	undoneInPart:    "It is undone only in part: some of its value could not be taken back.",
 	gaveGoodwill:    "The goodwill was recorded.",
+
+	repeatedCode:       "The campaign already has this code, so nothing was added.",
+	addedOnlySingleUse: "The single-use codes were added. The campaign already has the shared code.",
+	awaitsResume:       "The sink is paused, so nothing is delivered yet. The events follow once it is resumed.",
 }

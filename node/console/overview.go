@@ -114,7 +114,7 @@ func chartIntervals(buckets uint32) uint32 {
 
 // urgency returns a sort key that puts budgets needing attention first.
 func urgency(r budgetRow) int {
-	return slices.Index([]string{"frozen", soldOut, "open", "not funded", "scheduled", "ended", "closed"}, r.State)
+	return slices.Index([]string{"frozen", soldOut, "used up", "open", "not funded", "scheduled", "ended", "closed"}, r.State)
 }
 
 // FirstToRunOut returns the campaign with the earliest forecast, or nil if none has one.

@@ -78,12 +78,12 @@ func TestCampaignThatRefusesOrdersIsSoldOut(t *testing.T) {
 			}
 			after("first", 9900, "open")
 			after("refused-at-one-percent", 2000, "sold out")
-			after("fits", 26, "open")
+			after("fits", 26, "sold out")
 			after("refused", 1000, "sold out")
 			o.browserOf(t, "marketing").open("budget?id=SALE").has(t, "Only 0.74 BRL are left")
 			o.browserOf(t, "marketing").open("").has(t, `<b>SALE</b></a> is <b class="bad">sold out</b>.`)
-			o.browserOf(t, "operator").open("fund?id=SALE&amount=50&reason=more").has(t, ">sold out<", "<b>open</b>")
-			after("small", 4, "open")
+			o.browserOf(t, "operator").open("fund?id=SALE&amount=100&reason=more").has(t, ">sold out<", "<b>open</b>")
+			after("small", 4, "sold out")
 		})
 	}
 }

@@ -27,10 +27,11 @@ func (v *visit) checkNewBudget(unit, name string) error {
 }
 
 // previewFirstFunds applies the approval policy to the funds of a new campaign or wallet.
-func (v *visit) previewFirstFunds(form *confirmation, currency string, amount int64) error {
-	approvals, err := v.server.PreviewFirstFunds(v.ctx, v.Tenant, currency, amount)
-	form.announceApprovals(approvals)
-	return v.storeError(err)
+func (v *visit) previewFirstFunds(form *confirmation, m *cofferv1.PreviewRequest) error {
+	m.FirstFunds = true
+	res, err := v.reservations.Preview(v.ctx, m)
+	form.announceApprovals(int(res.GetApprovalsRequired()))
+	return err
 }
 
 // previewFirstGrant checks a grant whose wallet does not exist yet.
@@ -47,7 +48,9 @@ func (v *visit) previewFirstGrant(form *confirmation, g *cofferv1.GrantRequest) 
 	if err := v.checkLastDay(g.GetExpireTime()); err != nil {
 		return err
 	}
-	return v.previewFirstFunds(form, g.GetCurrency(), g.GetAmountMinor())
+	return v.previewFirstFunds(form, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Grant{
+		Grant: &cofferv1.GrantRequest{Wallet: grant.Budget.String(), Currency: g.GetCurrency(), AmountMinor: g.GetAmountMinor(), IdempotencyKey: v.key},
+	}})
 }
 
 // checkLastDay rejects an end that has passed. end may be nil.

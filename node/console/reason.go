@@ -69,7 +69,7 @@ func (v *visit) attributedReason() (string, error) {
 	if !v.submitting {
 		return r.String(), nil
 	}
-	return r.Reference(), v.storeError(v.server.Privacy().KeepReason(v.ctx, r))
+	return r.Reference(), v.storeError(v.server.KeepReason(v.ctx, r))
 }
 
 // wasSent reports whether the submitted form has been sent before, which has stored its reason. Its idempotency key then
@@ -78,8 +78,8 @@ func (v *visit) wasSent() (bool, error) {
 	if !v.submitting {
 		return false, nil
 	}
-	stored, err := v.server.Privacy().Reason(v.ctx, v.Tenant, v.reason().ID)
-	return stored != nil, v.storeError(err)
+	isKept, err := v.server.HasReason(v.ctx, v.reason())
+	return isKept, v.storeError(err)
 }
 
 // formKeySuffix matches the ID at the end of an attributed reason.

@@ -160,7 +160,8 @@ func TestCampaignIsSoldOutIfItRefusesAUsualCart(t *testing.T) {
 	}{
 		"the same cart again": {12_00, `"percent":10`, []int{100_00, 100_00}, "sold out", "Only 2.00 BRL are left, so the campaign cannot pay its full"},
 		"one huge cart":       {50_00, `"percent":10`, []int{100_00, 100_00, 100_00, 9000_00}, "open", ""},
-		"the first cart":      {5_00, `"percent":10`, []int{100_00}, "sold out", "Only 5.00 BRL are left, so the campaign cannot pay its full"},
+		"a huge first cart":   {50_00, `"percent":10`, []int{9000_00}, "open", ""},
+		"a small cart since":  {12_00, `"percent":10`, []int{100_00, 100_00, 5_00}, "sold out", "Only 1.50 BRL are left"},
 		"a smaller second":    {5_00, `"percent":10`, []int{100_00, 10_00}, "open", ""},
 		"a fixed amount":      {26_25, `"amount_minor":1500`, []int{100_00}, "sold out", "is no more than that still gets it"},
 		"a tier out of reach": {45_00, tiers, []int{200_00}, "open", "reaches the tier of 30.00 BRL off gets no discount"},

@@ -99,7 +99,7 @@ func caseEventText(text, id string) string {
 
 // isRefusedRevision reports whether e describes the refusal of a cart's latest revision.
 func isRefusedRevision(e *cofferv1.TimelineEvent) bool {
-	return e.GetEntry() == nil && strings.HasPrefix(e.GetText(), "revision ") && strings.Contains(e.GetText(), " remains rejected: ")
+	return e.GetRefused() && e.GetCount() == 0 && e.GetOperation() == cofferv1.Operation_OPERATION_HOLD_ORDER
 }
 
 // repeatsRefusal reports whether e is a redundant refusal: another of the events describes the same refused cart in
@@ -131,8 +131,8 @@ func withoutErrorCode(text string) string {
 	return strings.Replace(text, m[0], m[1]+label, 1)
 }
 
-// missedMinimum matches the refusal of a code whose cart was too small, which is nobody's fault.
-var missedMinimum = regexp.MustCompile(`: the goods that it is for (cost less|have fewer) than `)
+// belowMinimum is the cause for which a code is refused to a cart that is too small, which is nobody's fault.
+const belowMinimum = "BELOW_MINIMUM"
 
 // effectOf returns the marker of an event and the amount that it moved.
 func effectOf(e *cofferv1.TimelineEvent, currency string) (marker string, effect template.HTML) {
@@ -140,10 +140,12 @@ func effectOf(e *cofferv1.TimelineEvent, currency string) (marker string, effect
 	switch {
 	case e.GetReason() == approvalRequired:
 		return "quiet", `<span class="dim">needs approval</span>`
-	case e.GetAbout() == "refusal" && missedMinimum.MatchString(e.GetText()):
+	case e.GetCause() == belowMinimum:
 		return "quiet", `<span class="dim">refused` + repeatCount(e.GetCount()) + "</span>"
-	case e.GetReason() != "", isRefusedRevision(e), e.GetEntry() == nil && strings.HasPrefix(e.GetText(), "refused:"):
+	case e.GetRefused():
 		return "refused", `<b class="bad">refused` + repeatCount(e.GetCount()) + "</b>"
+	case e.GetReason() != "":
+		return "refused", `<b class="bad">outcome unknown` + repeatCount(e.GetCount()) + "</b>"
 	case e.GetCount() > 0:
 		return "quiet", `<span class="dim">sent again` + repeatCount(e.GetCount()) + "</span>"
 	case d.GetReversedMinor() != 0:

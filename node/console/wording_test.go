@@ -118,7 +118,7 @@ func TestFreeBenefitsAndGiftCards(t *testing.T) {
 	b.open("search?q=GIFT-3C5V-8W2Z-K7PA").has(t, "<dt>Balance</dt><dd>50.00")
 	b.open("wallet?id=card").has(t, "GIFT-3C5V-8W2Z-K7PA", "Freeze…", "sold (console)")
 	b.fill(b.open("freeze-wallet?id=card"), "reason", "stolen").has(t, "The wallet is frozen.", ">frozen<")
-	b.fill(b.open("unfreeze-wallet?id=card"), "reason", "found").has(t, "The wallet is open again.", ">active<")
+	b.fill(b.open("unfreeze-wallet?id=card"), "reason", "found").has(t, "The wallet is no longer frozen.", ">active<")
 	w.Audit()
 }
 

@@ -17,6 +17,8 @@ type Codes struct {
 	Shared  string
 	Unique  int64
 	Payload string
+	// HadShared is set by Create if the campaign had the shared code already.
+	HadShared bool
 
 	// own is the shared code, if the campaign has it already.
 	own   *cofferv1.Coupon
@@ -79,7 +81,9 @@ func (c *Codes) Existing() *cofferv1.Coupon { return c.own }
 func (c *Codes) Create(ctx context.Context, api API, budget, batch string) (err error) {
 	if c.Shared != "" {
 		terms := &cofferv1.CodeTerms{Payload: c.Payload, StartTime: c.start}
-		_, err = api.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: budget, Code: c.Shared, Kind: cofferv1.CodeKind_CODE_KIND_SHARED, Terms: terms})
+		var res *cofferv1.CreateCodeResponse
+		res, err = api.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: budget, Code: c.Shared, Kind: cofferv1.CodeKind_CODE_KIND_SHARED, Terms: terms})
+		c.HadShared = res.GetReplayed()
 	}
 	if c.Unique > 0 && err == nil {
 		terms := &cofferv1.CodeTerms{Payload: c.Payload}

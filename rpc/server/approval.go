@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -170,8 +171,40 @@ func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprov
 	}
 	res := &cofferv1.GetApprovalResponse{
 		Approval: convert.ApprovalOf(now, r, subject), ApproveDenied: by.unnamed || denies(false), RejectDenied: denies(true),
+		BlocksCaller: blocks(r, by.Person, now),
+	}
+
+	if res.Customer, err = s.goodwillCustomer(ctx, r); err != nil {
+		return nil, err
 	}
 	return res, s.addReason(ctx, &r.Command, res.GetApproval())
+}
+
+// blocks reports whether a person must withdraw a rejected request in order to ask again.
+func blocks(r *approval.Request, person string, now time.Time) bool {
+	withdrawn, _ := r.Vote(now, &approval.Vote{Version: r.Version, Person: person, Rejects: true})
+	return r.State == approval.Rejected && withdrawn != nil
+}
+
+// goodwillCustomer returns the customer whose randomly named wallet a request is about, or "". Nothing leads from such a
+// wallet to its customer, except the reason that the console has stored for the request, until an erasure.
+func (s *approvalService) goodwillCustomer(ctx context.Context, r *approval.Request) (string, error) {
+	id, isOfConsole := strings.CutPrefix(r.Command.ID, schema.ReasonPrefix)
+	if !isOfConsole || !hasRoleOrIsOperator(ctx, procedures.Readers|procedures.OrderStaff) {
+		return "", nil
+	}
+
+	reason, err := s.store.Privacy.Reason(ctx, r.Tenant, id)
+	if err != nil || reason == nil || len(reason.Budgets) == 0 {
+		return "", err
+	}
+
+	customer := reason.Budgets[0]
+	wallets, err := s.store.Privacy.AssignedWallets(ctx, r.Tenant, customer)
+	if !slices.Contains(wallets, r.Budget.String()) {
+		return "", err
+	}
+	return customer, nil
 }
 
 // addReason shows the approver why a refund was requested, which the command itself does not say.

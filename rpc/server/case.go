@@ -77,6 +77,10 @@ func (s *caseService) GetCase(ctx context.Context, m *cofferv1.GetCaseRequest) (
 		}
 	}
 
+	if err := s.addRequest(ctx, c, res); err != nil {
+		return nil, err
+	}
+
 	// Support reads the case of an order, but does not repair it, and sees no notes on other cases.
 	if !hasRoleOrIsOperator(ctx, procedures.Reviewers|financeRole) {
 		res.Repair, res.RepairText = nil, ""
@@ -120,6 +124,9 @@ func (s *caseService) CloseCase(ctx context.Context, m *cofferv1.CloseCaseReques
 			return nil, r
 		}
 		if err := s.acknowledge(ctx, cur); err != nil {
+			return nil, err
+		}
+		if err := s.endRequest(ctx, cur); err != nil {
 			return nil, err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/availability"
 )
 
 // codeBatchRequest is a request that defines a batch of codes.
@@ -85,7 +86,7 @@ func (s *couponService) GetCodeBatch(ctx context.Context, m *cofferv1.GetCodeBat
 	return &cofferv1.GetCodeBatchResponse{Batch: messages[0]}, nil
 }
 
-// batchMessages converts batches, and adds how many of their codes are redeemed.
+// batchMessages converts batches, and adds their availability and how many of their codes are redeemed.
 func (s *couponService) batchMessages(ctx context.Context, all []coupon.Batch) ([]*cofferv1.CodeBatch, error) {
 	redeemed, err := s.codes.Redeemed(ctx, all)
 	if err != nil {
@@ -96,7 +97,7 @@ func (s *couponService) batchMessages(ctx context.Context, all []coupon.Batch) (
 		messages[i] = convert.CodeBatchMessage(&all[i])
 		messages[i].Redeemed = redeemed[i]
 	}
-	return messages, nil
+	return messages, availability.AddToBatches(ctx, s.store, tenantOf(ctx), messages)
 }
 
 func (s *couponService) ListCodeBatches(ctx context.Context, m *cofferv1.ListCodeBatchesRequest) (*cofferv1.ListCodeBatchesResponse, error) {

@@ -129,6 +129,15 @@ func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequ
 }
 
 func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWalletsRequest) (*cofferv1.ListWalletsResponse, error) {
+	if customer := m.GetCustomer(); customer != "" {
+		wallets, err := walletFinder{s.store}.findAssigned(ctx, customer)
+		if err != nil {
+			return nil, err
+		}
+		messages, err := states{s.store}.wallets(ctx, wallets...)
+		return &cofferv1.ListWalletsResponse{Wallets: messages}, err
+	}
+
 	wallets, next, err := listBudgets(ctx, s.store, ledger.KindWallet, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err

@@ -142,18 +142,44 @@ func (s *customerService) EraseCustomer(
 func (s *customerService) GetErasure(
 	ctx context.Context, m *cofferv1.GetErasureRequest,
 ) (*cofferv1.GetErasureResponse, error) {
-	task, err := s.store.Privacy.Erasure(ctx, tenantOf(ctx), m.GetErasureId())
-	if err != nil {
-		return nil, err
-	}
-
 	regions, err := otherRegions(ctx, s.store)
 	if err != nil {
 		return nil, err
 	}
 
-	erasure, err := s.erasureMessage(ctx, task, regions)
-	return &cofferv1.GetErasureResponse{Erasure: erasure}, err
+	res := &cofferv1.GetErasureResponse{OtherRegions: regions}
+	if m.GetUnfinished() {
+		return res, s.addUnfinished(ctx, res)
+	}
+
+	task, err := s.store.Privacy.Erasure(ctx, tenantOf(ctx), m.GetErasureId())
+	if err != nil {
+		return nil, err
+	}
+
+	res.Erasure, err = s.erasureMessage(ctx, task, regions)
+	return res, err
+}
+
+// maxUnfinished bounds the list of unfinished erasures.
+const maxUnfinished = 50
+
+func (s *customerService) addUnfinished(ctx context.Context, res *cofferv1.GetErasureResponse) error {
+	tasks, err := s.store.Privacy.Unfinished(ctx, tenantOf(ctx), maxUnfinished+1)
+	if err != nil {
+		return err
+	}
+
+	res.MoreUnfinished = len(tasks) > maxUnfinished
+	slices.SortFunc(tasks, func(a, b schema.Erasure) int { return a.Created.Compare(b.Created) })
+	for i := range min(len(tasks), maxUnfinished) {
+		erasure, err := s.erasureMessage(ctx, &tasks[i], res.GetOtherRegions())
+		if err != nil {
+			return err
+		}
+		res.Unfinished = append(res.Unfinished, erasure)
+	}
+	return nil
 }
 
 // erasureMessage adds the regions and the old copies as they are now, so that a deleted copy leaves the list.
@@ -183,11 +209,19 @@ func (s *customerService) erasureMessage(ctx context.Context, task *schema.Erasu
 	return m, err
 }
 
-// Privacy returns the part of the store in which the console keeps what must stay out of the ledger. It checks no
+// KeepReason stores the reason that a person has typed into the console, which must stay out of the ledger. It checks no
 // permissions.
-func (s *Server) Privacy() *privacy.Store { return s.store.Privacy }
+func (s *Server) KeepReason(ctx context.Context, r *schema.Reason) error {
+	return s.store.Privacy.KeepReason(ctx, r)
+}
 
-// OtherRegions describes the regions that an erasure does not reach. It checks no permissions.
-func (s *Server) OtherRegions(ctx context.Context) ([]string, error) {
-	return otherRegions(ctx, s.store)
+// HasReason reports whether [Server.KeepReason] has stored a reason.
+func (s *Server) HasReason(ctx context.Context, r *schema.Reason) (bool, error) {
+	stored, err := s.store.Privacy.Reason(ctx, r.Tenant, r.ID)
+	return stored != nil, err
+}
+
+// PredatesAssignedWallets reports whether the store dates from when a goodwill wallet had its customer's ID as its name.
+func (s *Server) PredatesAssignedWallets(ctx context.Context) (bool, error) {
+	return s.store.Privacy.PredatesAssignedWallets(ctx)
 }

@@ -30,7 +30,7 @@ func (s *limitService) CreateLimit(ctx context.Context, m *cofferv1.CreateLimitR
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.CreateLimitResponse{Limit: convert.LimitMessage(l), Replayed: replayed}, nil
+	return &cofferv1.CreateLimitResponse{Limit: states{s.store}.limit(l), Replayed: replayed}, nil
 }
 
 func (s *limitService) UpdateLimit(ctx context.Context, m *cofferv1.UpdateLimitRequest) (*cofferv1.UpdateLimitResponse, error) {
@@ -65,7 +65,7 @@ func (s *limitService) UpdateLimit(ctx context.Context, m *cofferv1.UpdateLimitR
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.UpdateLimitResponse{Limit: convert.LimitMessage(l), Regions: regions}, nil
+	return &cofferv1.UpdateLimitResponse{Limit: states{s.store}.limit(l), Regions: regions}, nil
 }
 
 func (s *limitService) DeleteLimit(ctx context.Context, m *cofferv1.DeleteLimitRequest) (*cofferv1.DeleteLimitResponse, error) {
@@ -80,7 +80,7 @@ func (s *limitService) GetLimit(ctx context.Context, m *cofferv1.GetLimitRequest
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetLimitResponse{Limit: convert.LimitMessage(l)}, nil
+	return &cofferv1.GetLimitResponse{Limit: states{s.store}.limit(l)}, nil
 }
 
 func (s *limitService) ListLimits(ctx context.Context, m *cofferv1.ListLimitsRequest) (*cofferv1.ListLimitsResponse, error) {
@@ -90,7 +90,7 @@ func (s *limitService) ListLimits(ctx context.Context, m *cofferv1.ListLimitsReq
 	}
 	res := &cofferv1.ListLimitsResponse{NextPageToken: next}
 	for _, l := range all {
-		res.Limits = append(res.Limits, convert.LimitMessage(l))
+		res.Limits = append(res.Limits, states{s.store}.limit(l))
 	}
 	return res, nil
 }

@@ -6,13 +6,16 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/server/auth"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 // Preview returns what a command would do. It asks the store directly, and passes no executor.
 func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewRequest) (*cofferv1.PreviewResponse, error) {
+	if m.GetFirstFunds() {
+		return s.previewFirstFunds(ctx, m)
+	}
+
 	c, err := s.commandToPreview(ctx, m)
 	if err != nil {
 		return nil, err
@@ -40,11 +43,16 @@ func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewReq
 	return res, nil
 }
 
-// PreviewFirstFunds returns the number of approvals that the first funds of a new campaign or wallet would wait for.
-// ctx must come from [auth.Person.For].
-func (s *Server) PreviewFirstFunds(ctx context.Context, tenant, currency string, amount int64) (int, error) {
-	by := ledger.Caller{Person: auth.HolderIn(ctx)}
-	return s.store.PreviewFirstFunds(ctx, tenant, by, currency, amount)
+// previewFirstFunds applies the approval policy to the funds of a campaign or wallet that does not exist yet.
+func (s *reservationService) previewFirstFunds(ctx context.Context, m *cofferv1.PreviewRequest) (*cofferv1.PreviewResponse, error) {
+	if m.GetFund() == nil && m.GetGrant() == nil {
+		return nil, invalidArgument("first_funds", "true", "does not apply to this command", "with fund or grant")
+	}
+
+	currency := cmp.Or(m.GetFund().GetCurrency(), m.GetGrant().GetCurrency())
+	amount := cmp.Or(m.GetFund().GetAmountMinor(), m.GetGrant().GetAmountMinor())
+	approvals, err := s.store.PreviewFirstFunds(ctx, tenantOf(ctx), callerFrom(ctx).Caller, currency, amount)
+	return &cofferv1.PreviewResponse{ApprovalsRequired: uint32(approvals)}, err
 }
 
 // commandToPreview returns the command in m, or the command of the approval request that m names.

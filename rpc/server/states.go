@@ -48,8 +48,13 @@ func (s states) budgets(ctx context.Context, budgets ...*views.Budget) ([]*coffe
 	if err != nil {
 		return nil, err
 	}
+	all, err := availability.ReadCampaigns(ctx, s.store, standings)
+	if err != nil {
+		return nil, err
+	}
+
 	for i, m := range ofCampaigns {
-		m.Availability = availability.OfCampaign(&standings[i], s.store.Now())
+		m.Availability, m.AvailabilityNote = all[i].Availability, all[i].Note
 		m.TotalUses = availability.TotalUses(&standings[i])
 	}
 	return messages, nil
@@ -128,21 +133,8 @@ func (s states) codeAfter(ctx context.Context, v *coupons.View, reveal bool) (*c
 	return m, nil
 }
 
-// BatchAvailability returns the availability of each of a campaign's completed batches. It checks no permission, so the
-// batches must come from a call by the same user.
-func (s *Server) BatchAvailability(ctx context.Context, campaign ledger.BudgetID, batches []*cofferv1.CodeBatch) ([]cofferv1.Availability, error) {
-	budgets, err := s.store.BudgetsNamed(ctx, []ledger.BudgetID{campaign})
-	if err != nil {
-		return nil, err
-	}
-	standings, err := s.store.Standings(ctx, budgets)
-	if err != nil {
-		return nil, err
-	}
-
-	all := make([]cofferv1.Availability, len(batches))
-	for i, b := range batches {
-		all[i] = availability.OfBatch(b, &standings[0], s.store.Now())
-	}
-	return all, nil
+func (s states) limit(l *ledger.Limit) *cofferv1.Limit {
+	m := convert.LimitMessage(l)
+	m.Availability = availability.OfLimit(l, s.store.Now())
+	return m
 }

@@ -34,6 +34,25 @@ func (f walletFinder) findWallet(ctx context.Context, name string) (*views.Budge
 	return f.store.Wallet(ctx, ledger.ParseBudget(tenantOf(ctx), assigned[0]))
 }
 
+// findAssigned returns the wallets with random names that a customer has, one for each currency.
+func (f walletFinder) findAssigned(ctx context.Context, customer string) (wallets []*views.Budget, _ error) {
+	if !f.findsGoodwill(ctx) {
+		return nil, nil
+	}
+
+	names, err := f.store.Privacy.AssignedWallets(ctx, tenantOf(ctx), customer)
+	for _, name := range names {
+		wallet, err := f.store.Wallet(ctx, ledger.ParseBudget(tenantOf(ctx), name))
+		switch {
+		case err == nil:
+			wallets = append(wallets, wallet)
+		case !views.NamesNoWallet(err): // a name is chosen before its wallet is created
+			return nil, err
+		}
+	}
+	return wallets, err
+}
+
 // findRequested returns the wallet that a GetWallet asks for.
 func (f walletFinder) findRequested(ctx context.Context, m *cofferv1.GetWalletRequest) (*views.Budget, error) {
 	name, currency := m.GetWallet(), m.GetCurrency()

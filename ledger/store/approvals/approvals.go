@@ -187,6 +187,18 @@ func (s *Approvals) Vote(ctx context.Context, tenant, id string, v *approval.Vot
 	return request, err
 }
 
+// End ends a request that is still waiting, because its reason is gone. It leaves any other request as it is.
+func (s *Approvals) End(ctx context.Context, tenant, id, reason string) error {
+	now := s.db.Now()
+	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		cur, err := s.find(tx, tenant, id)
+		if err != nil || !cur.IsWaiting(now) {
+			return err
+		}
+		return s.Put(tx, now, cur, cur.End(now, reason))
+	})
+}
+
 // List returns a page of a tenant's requests with status st, ordered by expiry time. If st is zero, it lists all
 // requests, ordered by ID. Open and Approved select the same list, which contains the requests of both statuses.
 func (s *Approvals) List(ctx context.Context, tenant string, st approval.State, page db.Page) (all []*approval.Request, next string, err error) {

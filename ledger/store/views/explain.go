@@ -145,7 +145,7 @@ func addReceiptEvents(ex *Explanation, res *ledger.Reservation, a *ledger.Attemp
 	for i := range a.Receipts {
 		rc := &a.Receipts[i]
 		ev := TimelineEvent{Time: rc.Outcome.At, Benefit: res.Key.Benefit, Attempt: a.Number, Op: rc.Op, Text: describeReceipt(a, rc) + describeCode(code, rc), id: rc.ID}
-		ev.codeRefused = rc.CodeReason != ""
+		ev.Refused, ev.codeRefused = rc.Rejection != "", rc.CodeReason != ""
 		if rc.Outcome.Seq > 0 {
 			ev.Entry = &Entry{Bucket: rc.Outcome.Bucket, Entry: ledger.Entry{Seq: rc.Outcome.Seq}}
 		}

@@ -26,7 +26,7 @@ func addCallEvents(ex *Explanation, callLog []schema.Calls) {
 		}
 		ex.Timeline = append(ex.Timeline, TimelineEvent{
 			Time: c.First, Benefit: c.Benefit, Attempt: c.Attempt, Op: c.Op, Text: amounts.Reword(describeCalls(c), currencyOf(ex, c.Benefit)), Calls: c,
-			codeRefused: c.Reason == ledger.CodeRefused,
+			Refused: c.Reason != "" && c.Reason != ledger.OutcomeUnknown, codeRefused: c.Reason == ledger.CodeRefused,
 		})
 	}
 }
@@ -70,6 +70,7 @@ func heldAfter(ex *Explanation, after time.Time, matches func(*ledger.Attempt) b
 // cartRefusalEvent describes the calls of HoldCart that were refused a benefit for one reason.
 func cartRefusalEvent(c *schema.Calls, refusal *calls.CartRefusal) TimelineEvent {
 	ev := TimelineEvent{Time: c.First, Benefit: c.Benefit, Op: c.Op, Text: c.Detail, Calls: c, About: "refusal", AboutID: refusal.CodeID}
+	ev.Refused, ev.Cause = true, refusal.Cause
 	if c.Count > 1 {
 		ev.Text += fmt.Sprintf("; %d times until %s", c.Count, FormatExpiry(&ledger.Outcome{Expires: c.Last}))
 	}

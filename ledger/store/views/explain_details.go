@@ -39,7 +39,7 @@ func describeCharge(a *ledger.Attempt, rc *ledger.Receipt) string {
 		if rc.ID != "" {
 			return fmt.Sprintf("refunded %s as partial refund %s", amount, rc.ID)
 		}
-		return fmt.Sprintf("failed: refunded %s, the amount charged", amount)
+		return fmt.Sprintf("refunded %s, the amount charged", amount)
 	case ledger.OpReclaimCharge:
 		switch {
 		case o.Seq == 0 && o.Late:

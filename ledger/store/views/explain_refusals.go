@@ -18,7 +18,7 @@ func (ex *Explanation) HideCodeReasons() {
 	for i := range ex.Timeline {
 		if ev := &ex.Timeline[i]; ev.codeRefused {
 			ev.Text = fmt.Sprintf("refused: %s, %s", ledger.CodeRefused, ledger.RefuseCode("").Reason())
-			ev.AboutID = ""
+			ev.AboutID, ev.Cause = "", ""
 		}
 	}
 }
@@ -41,7 +41,7 @@ func (s *Views) revisionEvents(r kv.Reader, k ledger.OrderKey, callLog []schema.
 	for _, f := range row.Refusals {
 		if k.Benefit == "" || k.Benefit == f.Benefit {
 			events = append(events, TimelineEvent{
-				Time: at, Benefit: f.Benefit, Op: ledger.OpHoldOrder, codeRefused: f.Rejection.Code == ledger.CodeRefused,
+				Time: at, Benefit: f.Benefit, Op: ledger.OpHoldOrder, Refused: true, codeRefused: f.Rejection.Code == ledger.CodeRefused,
 				Text: fmt.Sprintf("revision %d remains rejected: %s, %s", row.Revision, f.Rejection.Code, describeRefusal(f.Rejection)),
 			})
 		}

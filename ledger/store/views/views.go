@@ -67,8 +67,12 @@ type TimelineEvent struct {
 	// About is the type of the event's subject, such as "payment", and AboutID is the subject's ID. Both are empty if
 	// the event is a command on a benefit.
 	About, AboutID string
-	id             string // the command's ID
-	codeRefused    bool   // whether Text reveals why a coupon code was refused; see HideCodeReasons
+	// Refused is set for a rejection. Cause is its exact reason, if a cart was refused a code.
+	Refused bool
+	Cause   ledger.CodeReason
+
+	id          string // the command's ID
+	codeRefused bool   // whether Text reveals why a coupon code was refused; see HideCodeReasons
 }
 
 // Explanation is the full history of an order.

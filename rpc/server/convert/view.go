@@ -276,6 +276,7 @@ func TimelineOf(e *views.Explanation) []*cofferv1.TimelineEvent {
 		t := &e.Timeline[i]
 		ev := &cofferv1.TimelineEvent{
 			Time: Timestamp(t.Time), Text: Text(t.Text), BenefitKey: t.Benefit, Attempt: t.Attempt, Operation: operations.To(t.Op), About: t.About, AboutId: t.AboutID,
+			Refused: t.Refused, Cause: string(t.Cause),
 		}
 		if t.Entry != nil {
 			ev.Entry = EntryOf(t.Entry)

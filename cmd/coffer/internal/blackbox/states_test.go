@@ -55,7 +55,7 @@ var stateCases = []stateCase{
 	{"in-stock", []string{withoutCode, "code generate NAME --count 1 --claims"}, "OPEN", "IN_STOCK"},
 	{"code-scheduled", []string{withoutCode, "code create NAME CODE --starts LATER"}, "OPEN", "SCHEDULED"},
 	{"code-expired", []string{withoutCode, "code create NAME CODE --ends SOON"}, "OPEN", "EXPIRED"},
-	{"code-used", []string{withoutCode, "code create NAME CODE --unique", holdCode + "15.00", payCode}, "OPEN", "USED"},
+	{"code-used", []string{withoutCode, "code create NAME CODE --unique", holdCode + "15.00", payCode}, "USED", "USED"},
 	{"code-paused", []string{launchFixed + "100.00", "code pause CODE"}, "OPEN", "PAUSED"},
 	{"code-revoked", []string{launchFixed + "100.00", "code revoke CODE"}, "OPEN", "REVOKED"},
 

@@ -122,6 +122,8 @@ func batchTable(c *cli.Context, batches ...*cofferv1.CodeBatch) {
 		state, redeemed := terminal.Enum(b.GetState(), "CODE_BATCH_STATE_"), ""
 		if b.GetPaused() {
 			state += ", paused"
+		} else if a := b.GetAvailability(); a > cofferv1.Availability_AVAILABILITY_ACTIVE {
+			state += ", " + terminal.Enum(a, "AVAILABILITY_")
 		}
 		if b.GetKind() != cofferv1.CodeBatchKind_CODE_BATCH_KIND_ISSUE && !b.GetTerms().GetNoClaims() {
 			state += ", claimable"

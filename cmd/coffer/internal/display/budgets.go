@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/protobuf/types/known/timestamppb"
-
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -50,27 +48,6 @@ func budgetState(b *cofferv1.Budget) string {
 // CodeState returns the STATE column of a code or gift card.
 func CodeState(m *cofferv1.Coupon) string {
 	return State(m.GetAvailability(), terminal.Enum(m.GetState(), "CODE_STATE_"))
-}
-
-// Scheduled has a start and an end, such as a limit.
-type Scheduled interface {
-	GetStartTime() *timestamppb.Timestamp
-	GetEndTime() *timestamppb.Timestamp
-}
-
-// OffSchedule returns "scheduled" before the start of s, "ended" from its end, and otherwise "".
-func OffSchedule(c *cli.Context, s Scheduled) string {
-	if s.GetStartTime() == nil && s.GetEndTime() == nil {
-		return ""
-	}
-	now := c.LedgerNow()
-	switch {
-	case now.Before(s.GetStartTime().AsTime()):
-		return "scheduled"
-	case s.GetEndTime() != nil && !now.Before(s.GetEndTime().AsTime()):
-		return "ended"
-	}
-	return ""
 }
 
 // PolicyText formats a budget's policy on three or four lines.

@@ -50,6 +50,9 @@ func (b *budgetGet) Run(c *cli.Context) error {
 		}
 		return c.Show(res, func() {
 			display.BudgetTable(c, []*cofferv1.Budget{res.Budget})
+			if note := res.Budget.GetAvailabilityNote(); note != "" {
+				c.Hintf("%s\n", note)
+			}
 			cur := res.Budget.GetCurrency()
 			c.Printf("\n%s\n%s\n\n", display.PolicyText(c, res.Budget.GetPolicy(), cur), display.SettingsText(res.Budget))
 			t := c.Table([]string{"bucket", "funded", "available", "reserved", "committed", "reversed", "entries"},

@@ -265,10 +265,7 @@ func showLimit(c *cli.Context, resp proto.Message, l *cofferv1.Limit) error {
 func limitTable(c *cli.Context, limits []*cofferv1.Limit) {
 	t := c.Table([]string{"limit", "by", "maximum", "per", "time zone", "state"}, "maximum")
 	for _, l := range limits {
-		state := cmp.Or(display.OffSchedule(c, l), "active")
-		if l.GetPaused() {
-			state = "paused"
-		}
+		state := strings.ToLower(display.State(l.GetAvailability(), ""))
 		if l.GetAllRegions() {
 			state += ", all regions"
 		}

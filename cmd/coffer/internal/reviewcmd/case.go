@@ -160,6 +160,9 @@ func (s *caseGet) Run(c *cli.Context) error {
 		if res.GetRepairText() != "" {
 			c.Hintf("to repair it: %s (coffer case repair %s%s --dry-run)\n", res.GetRepairText(), paste.ShellQuote(s.Case), requiredFlags(res.GetRepair()))
 		}
+		if id := res.GetApprovalId(); id != "" {
+			c.Hintf("approval was requested: coffer approval get %s\n", id)
+		}
 		if lacksOrder(res) {
 			c.Hintf("to repair it: %s\n", enterOrder)
 		}

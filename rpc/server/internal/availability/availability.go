@@ -1,5 +1,5 @@
 // Package availability says whether a campaign, a code or a gift card pays for a new cart, and otherwise why not. It is
-// pure, and the only place with these rules: the API, the exports, the console and the command line show its results.
+// the only place with these rules: the API, the exports, the console and the command line show its results.
 //
 // Of several reasons, the one that is hardest to remove comes first. The exception is a pause or freeze, which staff must
 // see to undo it.
@@ -36,14 +36,14 @@ const (
 	awaitingApproval = cofferv1.Availability_AVAILABILITY_AWAITING_APPROVAL
 )
 
-// OfCampaign returns the availability of a campaign's own discount.
-func OfCampaign(campaign *store.Standing, now time.Time) cofferv1.Availability {
+// ofOwnDiscount returns the availability of a campaign's own discount, whatever its codes.
+func ofOwnDiscount(campaign *store.Standing, now time.Time) cofferv1.Availability {
 	return ofDiscount(campaign, discount.OfCampaign(&campaign.Policy), now)
 }
 
 // Lack says why a running campaign cannot pay an amount, as in "is not funded", or returns "".
 func Lack(campaign *store.Standing, amount int64, now time.Time) string {
-	switch state := OfCampaign(campaign, now); {
+	switch state := ofOwnDiscount(campaign, now); {
 	case state == frozen:
 		return "is frozen"
 	case state == notFunded:
@@ -100,8 +100,8 @@ func OfCode(c *coupons.View, payer *store.Standing, now time.Time) cofferv1.Avai
 	return active
 }
 
-// OfBatch returns the availability of the unused codes of a completed batch, or USED if it has none.
-func OfBatch(b *cofferv1.CodeBatch, campaign *store.Standing, now time.Time) cofferv1.Availability {
+// ofBatch returns the availability of the unused codes of a completed batch, or USED if it has none.
+func ofBatch(b *cofferv1.CodeBatch, campaign *store.Standing, now time.Time) cofferv1.Availability {
 	terms := b.GetTerms()
 	switch {
 	case b.GetPaused():
@@ -124,6 +124,19 @@ func OfBatch(b *cofferv1.CodeBatch, campaign *store.Standing, now time.Time) cof
 		return scheduled
 	}
 	return active
+}
+
+// OfLimit says whether a limit applies.
+func OfLimit(l *ledger.Limit, now time.Time) cofferv1.Availability {
+	switch {
+	case l.Active(now):
+		return active
+	case l.Paused:
+		return paused
+	case now.Before(l.Starts):
+		return scheduled
+	}
+	return ended
 }
 
 // ofState says whether a campaign or wallet has been stopped, or has ended.
@@ -174,6 +187,10 @@ func fixedAmount(d *cofferv1.Discount) int64 {
 
 // canPay reports whether the funds and the limits on all customers have room for one more use of an amount.
 func canPay(b *store.Standing, amount int64) bool {
+	return limitsAllow(b, amount) && b.Total.Available >= amount
+}
+
+func limitsAllow(b *store.Standing, amount int64) bool {
 	for _, limit := range b.Caps {
 		needed := amount
 		if countsUses := limit.Limit.Currency == ""; countsUses {
@@ -183,7 +200,7 @@ func canPay(b *store.Standing, amount int64) bool {
 			return false
 		}
 	}
-	return b.Total.Available >= amount
+	return true
 }
 
 // ofBalance says whether the wallet of a gift card has anything to pay with.
