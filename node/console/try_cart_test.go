@@ -163,7 +163,8 @@ func TestMarketingTriesTheDraftOfALaunch(t *testing.T) {
 
 	tried = b.tryCart(tried, "offer", "percent", "count1", "", "time", "", "codes", uniqueCode)
 	tried.has(t, "<dd>68.00 ", "FRIDAY did not apply, because it has not started", "This code is not valid.",
-		"The draft did not apply, because the goods that it is for cost less than 80.00 BRL; it excludes the lines with the tag new.")
+		"The draft did not apply, because the goods that it is for cost less than 80.00 BRL; only 50.00 BRL counted; "+
+			"it excludes the line item-3, with the tag new.")
 	if tried.url.RawQuery != "" {
 		t.Errorf("the URL has the query %s", tried.url.RawQuery)
 	}
@@ -196,6 +197,6 @@ func TestOrderPageShowsMissedCampaignsQuietly(t *testing.T) {
 
 	b := newBrowser(t, o.at)
 	order := b.login(o.tokens["support"], "order?id=o")
-	order.has(t, "BIG did not apply, because the goods that it is for cost less than 200.00 BRL.", "budget?id=BIG", "Code TEN of campaign TEN was refused")
+	order.has(t, "BIG did not apply, because the goods that it is for cost less than 200.00 BRL; only", "budget?id=BIG", "Code TEN of campaign TEN was refused")
 	o.wantHidden("the order's page", order.body, "dot refused", `class="bad"`)
 }

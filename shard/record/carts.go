@@ -185,7 +185,10 @@ func (r *cartRow) stored(code *coupon.Code) schema.Calls {
 	row.Detail = ledger.Truncate(r.sentence(code), maxExplanation)
 
 	refusal := calls.CartRefusal{Order: r.order, Reason: r.reason, Cause: r.cause}
-	refusal.Variant = uint32(ledger.Hash64(0, row.Detail))
+
+	// What follows a semicolon changes with the cart, as in "only 20.00 USD counted". The row keeps the latest.
+	reason, _, _ := strings.Cut(row.Detail, "; ")
+	refusal.Variant = uint32(ledger.Hash64(0, reason))
 	if code != nil {
 		refusal.CodeID = code.ID
 	} else {

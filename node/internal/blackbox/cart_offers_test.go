@@ -66,7 +66,7 @@ func TestHeldCartSaysWhichTermsItHasNotMet(t *testing.T) {
 
 	w.wantRows(w.client, "o",
 		"0 SMALL did not apply, because it does not combine with the discount of campaign SALE",
-		"0 POST did not apply, because the goods that it is for cost less than 200.00 BRL",
+		"0 POST did not apply, because the goods that it is for cost less than 200.00 BRL; only 100.00 BRL counted",
 		"0 HATS did not apply, because the cart has no goods that it is for, which need the tag hats")
 	w.wantCounts("POST", "")
 }

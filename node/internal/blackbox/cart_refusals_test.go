@@ -146,11 +146,13 @@ func TestEachOrderSaysWhyItsCodeWasRefused(t *testing.T) {
 
 	socks := shoesAndSocks("socks", "c-1", "ten")
 	socks.Lines = socks.Lines[1:2]
-	for range 3 {
-		w.hold(socks, 2000, belowMinimum)
+	for _, price := range []int64{1000, 3000, 2000} { // the carts share one row
+		socks.Lines[0].PriceMinor = &price
+		w.store.Clock.Advance(time.Second)
+		w.hold(socks, price, belowMinimum)
 		w.record.FlushOrder(t.Context(), "default", "socks")
 	}
-	w.wantRows(w.client, "socks", "3 code TEN of campaign TEN was refused: the goods that it is for cost less than 50.00 BRL; 3 times")
+	w.wantRows(w.client, "socks", "3 code TEN of campaign TEN was refused: the goods that it is for cost less than 50.00 BRL; only 20.00 BRL counted; 3 times")
 
 	w.hold(shoesAndSocks("first", "c-2", "TEN"), 9500)
 	second := w.hold(shoesAndSocks("second", "c-2", "TEN"), 10500, notAvailable)

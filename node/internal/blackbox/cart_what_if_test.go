@@ -232,8 +232,8 @@ func TestOrderAndWhatIfGiveTheSameReasons(t *testing.T) {
 
 	var remarks, rows []string
 	for _, missed := range [][2]string{
-		{"BIG", "the goods that it is for cost less than 200.00 BRL"},
-		{"REST", "it excludes the goods with the tag shoes"},
+		{"BIG", "the goods that it is for cost less than 200.00 BRL; only 120.00 BRL counted"},
+		{"REST", "it excludes the line shoes, with the tag shoes"},
 		{"FIRST", "the cart lacks the tag first-order"},
 		{"OVER", "it ended at " + w.clockIn(-time.Hour)},
 		{"FRIDAY", "it has not started; it starts at " + w.clockIn(week-time.Hour)},
@@ -259,7 +259,7 @@ func TestOrderForgetsWhatItHasGotSince(t *testing.T) {
 	w := newHelpDesk(t, storetest.New(t))
 	w.launch("BIG", 100_000, &cofferv1.Discount{Percent: 10, MinimumMinor: 20_000, Automatic: true})
 	w.launch("TEN", 100_000, &cofferv1.Discount{AmountMinor: 1000, MinimumMinor: 20_000, Combines: true})
-	const why = "the goods that it is for cost less than 200.00 BRL"
+	const why = "the goods that it is for cost less than 200.00 BRL; only 100.00 BRL counted"
 
 	small, large := shoesAndSocks("o", "ann", "TEN"), shoesAndSocks("o", "ann", "TEN")
 	large.Lines = append(large.Lines, taggedLine("coat", 10_000))

@@ -2,6 +2,7 @@ package pricing
 
 import (
 	"cmp"
+	"fmt"
 	"iter"
 	"slices"
 
@@ -99,17 +100,17 @@ func (p *Priced) Missed(calendar Calendar) iter.Seq2[string, string] {
 	}
 }
 
-// excludedTag returns a tag of except that keeps a discount off one of the cart's lines, or "".
-func (d *draft) excludedTag(terms *cofferv1.Discount) string {
+// excludedLines returns a tag of except that keeps a discount off some of the cart's lines, and those lines.
+func (d *draft) excludedLines(terms *cofferv1.Discount) (tag string, _ lineSet) {
 	whole := d.selectionOf(&cofferv1.Discount{Only: terms.GetOnly(), GiftTags: terms.GetGiftTags(), FreeShipping: terms.GetFreeShipping()})
 	lines := whole.goods.union(whole.gifts).union(whole.shipping)
 
 	for i, tag := range terms.GetExcept() {
-		if d.taggedAny(terms.GetExcept()[i : i+1]).overlaps(lines) {
-			return tag
+		if tagged := d.taggedAny(terms.GetExcept()[i : i+1]); tagged.overlaps(lines) {
+			return tag, tagged.within(lines)
 		}
 	}
-	return ""
+	return "", lineSet{}
 }
 
 // withExclusion adds to the reason why a promotion is left out that it excludes some of the cart's lines. If those are all
@@ -119,12 +120,25 @@ func (d *draft) withExclusion(promo *promotion, why string) string {
 		return why
 	}
 
-	switch tag := d.excludedTag(promo.terms); {
-	case tag == "":
+	tag, lines := d.excludedLines(promo.terms)
+	if tag == "" {
 		return why
-	case promo.goods.isEmpty():
-		return "it excludes the goods with the tag " + tag
-	default:
-		return why + "; it excludes the lines with the tag " + tag
 	}
+
+	exclusion := "it excludes " + d.describeLines(lines) + ", with the tag " + tag
+	if promo.goods.isEmpty() {
+		return exclusion
+	}
+	return why + "; " + exclusion
+}
+
+// describeLines names the first of some lines, and counts the others, because all reasons of an order share one row.
+func (d *draft) describeLines(lines lineSet) string {
+	positions := slices.Collect(lines.all())
+
+	first := "the line " + d.lines[positions[0]].GetLineId()
+	if others := len(positions) - 1; others > 0 {
+		return fmt.Sprint(first, " and ", others, " more")
+	}
+	return first
 }

@@ -171,16 +171,19 @@ func (p *Priced) countedFor(promo *promotion) extent {
 	return p.extentBeside(promo, lines)
 }
 
-func (p *Priced) whyBelowMinimum(promo *promotion, counted extent) (why string) {
-	why = "the goods that it is for cost less than " + money.Text(promo.terms.GetMinimumMinor(), p.Hold.GetCurrency())
+// whyBelowMinimum ends with what has counted. The log of refusals merges the reasons that differ only after a semicolon.
+func (p *Priced) whyBelowMinimum(promo *promotion, counted extent) string {
+	why := "the goods that it is for cost less than " + money.Text(promo.terms.GetMinimumMinor(), p.Hold.GetCurrency())
+	reached := money.Text(counted.price, p.Hold.GetCurrency())
 	if counted.price >= promo.terms.GetMinimumMinor() {
 		why = "the goods that it is for have fewer than " + discount.Units(promo.terms.GetMinimumUnits())
+		reached = discount.Units(counted.units)
 	}
 
 	if promo.terms.GetAfterDiscounts() {
 		why += " after other discounts"
 	}
-	return why
+	return why + "; only " + reached + " counted"
 }
 
 // isKeptOff reports whether the draft keeps a promotion from what it would lower. The shop's own discount may be exclusive,
