@@ -39,7 +39,7 @@ type Services struct {
 
 // Match is something that a search has found.
 type Match struct {
-	// Kind is customer, code, budget, wallet, limit, payment, order or charge.
+	// Kind is customer, member, code, budget, wallet, limit, payment, order or charge.
 	Kind string `json:"kind"`
 	ID   string `json:"id"`
 	// Name is the ID, or the masked text of a code.
@@ -47,28 +47,34 @@ type Match struct {
 	Description string `json:"description,omitempty"`
 }
 
-// Find returns the customer, budget, wallet, limit and registered payment whose ID is q, the code whose ID or text it
-// is, the gift cards that end in it or were sold under it, the campaigns with such a name, and the orders with such an e-mail address. The
-// caller finds orders by their IDs, because that list has pages.
+// Find returns the customer, team's member, budget, wallet, limit and registered payment whose ID is q, the code whose ID
+// or text it is, the gift cards that end in it or were sold under it, the campaigns with such a name, and the orders with
+// such an e-mail address or number. The caller finds orders by their exact IDs, because that list has pages.
 func (s Services) Find(ctx context.Context, q string) ([]Match, error) {
 	finders := []func(context.Context, string) ([]Match, error){
-		s.buyer, s.shopper, s.refusedCustomer, s.holder, s.code, s.cards, s.soldCard, s.budget, s.campaigns, s.limit, s.payment, s.address,
+		s.buyer, s.shopper, s.refusedCustomer, s.holder, s.code, s.cards, s.soldCard, s.budget, s.campaigns, s.limit, s.payment,
+		s.Address, s.member, s.numberedOrder,
 	}
 	found := make([][]Match, len(finders))
 	var g errgroup.Group
 	for i, find := range finders {
 		g.Go(func() (err error) {
 			found[i], err = find(ctx, q)
-			switch connect.CodeOf(err) {
-			case connect.CodeNotFound, connect.CodeInvalidArgument, connect.CodePermissionDenied:
-				return nil
-			default:
-				return err
-			}
+			return ignoreMiss(err)
 		})
 	}
 	err := g.Wait()
 	return distinct(slices.Concat(found...)), err
+}
+
+// ignoreMiss returns err, or nil if it says only that the query is nothing of that kind, or nothing that the caller may read.
+func ignoreMiss(err error) error {
+	switch connect.CodeOf(err) {
+	case connect.CodeNotFound, connect.CodeInvalidArgument, connect.CodePermissionDenied:
+		return nil
+	default:
+		return err
+	}
 }
 
 // distinct keeps the first match of each kind and ID.
