@@ -116,7 +116,7 @@ func (v *visit) budgetFields(b *cofferv1.Budget) []field {
 		{Name: "name", Label: "Name", Value: b.GetDisplayName(), Max: maxIDBytes, Optional: true},
 		{Name: "from", Label: "New orders from", Hint: "Time in " + v.Zone(), Value: inputTime(b.GetStartTime(), v.zone), Kind: "datetime-local", Optional: true},
 		{Name: "until", Label: "New orders until", Hint: "Time in " + v.Zone() + ". Existing holds can still be paid afterwards", Value: inputTime(b.GetEndTime(), v.zone), Kind: "datetime-local", Optional: true},
-		{Name: "spent", Label: "Alert when this percentage is spent or held", Value: spentPercent, Kind: "number", Optional: true},
+		{Name: "spent", Label: "Alert when this percentage is spent or held", Value: spentPercent, Max: 10, Optional: true},
 		{Name: "dry", Label: "Alert this long before funds run out", Hint: "Such as 2h or 90m", Value: compactDuration(b.GetAlerts().GetDryWithin().AsDuration()), Max: 20, Optional: true},
 		{Name: "late", Label: "A payment after the hold expires", Options: lateCommitLabels[1:], Value: lateCommitLabels[max(1, b.GetPolicy().GetLateCommit())]},
 	}
@@ -204,7 +204,7 @@ func (v *visit) scheduleArg(name string, current *timestamppb.Timestamp) (*times
 func (v *visit) alertsArg() (*cofferv1.BudgetAlerts, error) {
 	a := &cofferv1.BudgetAlerts{}
 	if s := v.arg("spent"); s != "" {
-		n, err := strconv.ParseUint(s, 10, 32)
+		n, err := strconv.ParseUint(withoutPercentSign(s), 10, 32)
 		if err != nil {
 			return nil, formError(fmt.Sprintf("The alert threshold is %q percent (allowed: 1 to 100).", s))
 		}

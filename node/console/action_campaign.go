@@ -64,18 +64,26 @@ func (v *visit) defund() (string, error) {
 	return v.successURL(err, "budget", "id", m.GetBudget())
 }
 
+func (v *visit) newWalletFields() ([]field, error) {
+	return v.askAboutNewUnit([]field{
+		{Name: "id", Label: "ID", Hint: "Use the customer's ID to show the wallet on their page", Value: v.arg("id"), Max: maxIDBytes},
+		v.blankUnitField("Currency or unit"),
+	})
+}
+
 func (v *visit) confirmCreateWallet() (*confirmation, error) {
+	fields, _ := v.newWalletFields() // createWallet reports the error
 	return &confirmation{
-		Title: "New wallet", Area: "Wallets", Button: "Create wallet", Back: v.To("wallets"),
-		Text: "A wallet holds one customer's credits. It starts empty.",
-		Fields: []field{
-			{Name: "id", Label: "ID", Hint: "Use the customer's ID to show the wallet on their page", Value: v.arg("id"), Max: maxIDBytes},
-			{Name: "currency", Label: "Currency or unit", Hint: "Such as USD or CREDIT", Value: v.arg("currency"), Max: 12},
-		},
+		Title: "New wallet", Area: "Wallets", Button: "Create wallet", Back: v.To("wallets"), Fields: fields,
+		Text: "A wallet holds one customer's credits, in a currency or a unit such as CREDIT. It starts empty.",
 	}, nil
 }
 
 func (v *visit) createWallet() (string, error) {
+	if _, err := v.newWalletFields(); err != nil {
+		return "", err
+	}
+
 	res, err := v.credits.CreateWallet(v.ctx, &cofferv1.CreateWalletRequest{Wallet: v.arg("id"), Currency: strings.ToUpper(v.arg("currency"))})
 	if res.GetReplayed() || detailOf(err).GetReason() == "IDEMPOTENCY_CONFLICT" {
 		err = idInUseError(v.arg("id"))

@@ -82,10 +82,10 @@ func (v *visit) lastDayInput(end *timestamppb.Timestamp) string {
 }
 
 // creditFields returns the fields that newCredits reads, except the notice and the reason.
-func creditFields(v *visit) []field {
+func creditFields(v *visit, unit field) []field {
 	return []field{
 		{Name: "amount", Label: "Amount", Hint: "Such as 25.00", Value: v.arg("amount")},
-		{Name: "currency", Label: "Currency", Hint: "Such as USD", Value: v.arg("currency"), Max: 12},
+		unit,
 		lastDayField(v),
 	}
 }
@@ -105,7 +105,7 @@ func (v *visit) confirmSellCard() (*confirmation, error) {
 	form := &confirmation{
 		Title: "Sell a gift card", Area: "Wallets", Button: "Create card", Back: v.To("wallets"),
 		Text: "Anyone who knows the card's code can spend its balance.",
-		Fields: append(creditFields(v),
+		Fields: append(creditFields(v, v.blankUnitField("Currency")),
 			noticeField(v), originField(v), priceField(v), buyingOrderField(v), reasonField(v, "Recorded in the ledger")),
 	}
 	v.withTwoSteps(form, func() error {

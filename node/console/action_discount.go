@@ -131,7 +131,7 @@ func (v *visit) previewDiscount(form *confirmation, b *cofferv1.Budget) ([]field
 	form.Summary = slices.Concat(form.Summary, rivals, overrideSummary(overrides, b), []labeledText{{"Reason", v.arg("reason")}})
 	form.Notes = append(form.Notes, checkoutNotes(m.GetDiscount())...)
 	if removes {
-		form.Notes = append(form.Notes, "HoldCart will refuse the codes that have no discount of their own. A checkout can still price them and call HoldOrder.")
+		form.Notes = append(form.Notes, "Carts will refuse the codes that have no discount of their own, unless your checkout prices them itself.")
 	}
 
 	switch {

@@ -102,14 +102,8 @@ func (v *visit) goodwillCurrency(first *cofferv1.Wallet) field {
 		ofLastOrder = orders[0].GetCurrency()
 	}
 
-	f, _ := v.currencyField()
+	f := v.unitField("Currency")
 	f.Value = cmp.Or(v.arg("currency"), ofLastOrder, first.GetCurrency(), f.Value)
-	if f.Value == "" {
-		res, _ := v.credits.ListWallets(v.ctx, &cofferv1.ListWalletsRequest{PageSize: 1})
-		if wallets := res.GetWallets(); len(wallets) > 0 {
-			f.Value = wallets[0].GetCurrency()
-		}
-	}
 
 	for _, currency := range []string{ofLastOrder, first.GetCurrency()} {
 		if currency != "" && !slices.Contains(f.Suggestions, currency) {
@@ -119,7 +113,23 @@ func (v *visit) goodwillCurrency(first *cofferv1.Wallet) field {
 	return f
 }
 
+// confirmGoodwill takes an e-mail address for the customer who has used it.
 func (v *visit) confirmGoodwill() (*confirmation, error) {
+	entered := v.arg("id")
+	customer, err := v.recipient(entered)
+	if err != nil {
+		return &confirmation{Title: "Give goodwill credit", Area: "Customers", Back: v.To("customer", "id", entered), Error: new(userErrorOf(err))}, nil
+	}
+
+	v.r.Form.Set("id", customer)
+	form, err := v.goodwillForm()
+	if err == nil && customer != entered {
+		form.Notes = append(form.Notes, entered+" is the address of the customer "+customer+", who gets the credit.")
+	}
+	return form, err
+}
+
+func (v *visit) goodwillForm() (*confirmation, error) {
 	first, err := v.customerWallet("")
 	if err != nil {
 		return nil, err
@@ -128,9 +138,8 @@ func (v *visit) confirmGoodwill() (*confirmation, error) {
 	id := v.arg("id")
 	form := &confirmation{
 		Title: "Give goodwill credit to " + id, Area: "Customers", Button: "Give credit", Back: v.To("customer", "id", id),
-		Text: "The credit counts as free, and goes to the customer's wallet in its currency.", Fields: creditFields(v),
+		Text: "The credit counts as free, and goes to the customer's wallet in its currency.", Fields: creditFields(v, v.goodwillCurrency(first)),
 	}
-	form.Fields[1] = v.goodwillCurrency(first)
 	rare := []field{noticeField(v)}
 
 	if first == nil {
@@ -168,8 +177,8 @@ func (v *visit) previewGoodwill(form *confirmation) error {
 
 	g.Wallet = w.GetWallet()
 	form.Text = "The credit counts as free, and goes to the wallet " + g.GetWallet() + "."
-	if v.Card(g.GetWallet()) != nil {
-		form.Text = "The credit counts as free, and goes to " + v.NameOf(g.GetWallet()) + "."
+	if name := v.NameOf(g.GetWallet()); name != g.GetWallet() {
+		form.Text = "The credit counts as free, and goes to " + name + "."
 	}
 	return v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Grant{Grant: g}})
 }
@@ -192,7 +201,7 @@ func (v *visit) goodwill() (string, error) {
 // goodwillWallet returns the name of the customer's wallet in a currency, which it creates if there is none.
 func (v *visit) goodwillWallet(currency string) (string, error) {
 	first, err := v.customerWallet("")
-	if err != nil {
+	if err = cmp.Or(err, v.checkRecipient()); err != nil {
 		return "", err
 	}
 

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -92,9 +91,7 @@ func (v *visit) confirmCampaign() (*confirmation, error) {
 	}
 	form.Chosen = &link{To: v.To("create-campaign"), Name: chosen}
 
-	if form.Fields, err = v.launchFields(kind); err != nil {
-		return nil, err
-	}
+	form.Fields = v.launchFields(kind)
 	v.restoreValues(form.Fields)
 
 	return v.withTwoSteps(form, func() error {
@@ -120,13 +117,12 @@ func (v *visit) confirmCampaign() (*confirmation, error) {
 	}), nil
 }
 
-func (v *visit) launchFields(kind string) ([]field, error) {
-	currency, err := v.currencyField()
+func (v *visit) launchFields(kind string) []field {
 	general := []field{
 		{Group: "Campaign", Name: "id", Label: "ID", Hint: "Used by checkout and in reports, such as SPRING. It cannot be changed", Max: 100},
 		{Name: "name", Label: "Name", Hint: "Shoppers see the name of an automatic campaign", Optional: true, Max: maxIDBytes},
 		{Name: "amount", Label: "Budget", Hint: "The most that the campaign may cost, such as 5000", Max: 30},
-		currency,
+		v.unitField("Currency"),
 	}
 
 	codes := v.launchCodeFields()
@@ -147,7 +143,7 @@ func (v *visit) launchFields(kind string) ([]field, error) {
 		{Name: "until", Label: "Ends", Hint: "Empty: never", Kind: "datetime-local", Optional: true},
 		v.zoneField("For the start and the end"),
 	}
-	return slices.Concat(general, offerFields(kind, nil, ""), codes, limits, dates), err
+	return slices.Concat(general, offerFields(kind, nil, ""), codes, limits, dates)
 }
 
 func (v *visit) launchCodeFields() []field {
@@ -163,23 +159,6 @@ func (v *visit) launchCodeFields() []field {
 		return nil
 	}
 	return codeFields()
-}
-
-// currencyField offers the currencies of the first page of campaigns, and has the most common one as its value.
-func (v *visit) currencyField() (field, error) {
-	res, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: pageSize})
-	campaigns := map[string]int{}
-	for _, b := range res.GetBudgets() {
-		campaigns[b.GetCurrency()]++
-	}
-
-	f := field{Name: "currency", Label: "Currency", Hint: "Such as USD", Max: 12, Suggestions: slices.Sorted(maps.Keys(campaigns))}
-	for _, currency := range f.Suggestions {
-		if campaigns[currency] > campaigns[f.Value] {
-			f.Value = currency
-		}
-	}
-	return f, err
 }
 
 // parseCampaign builds a campaign from the form, and checks that all its steps can succeed.

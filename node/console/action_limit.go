@@ -21,13 +21,16 @@ const maxUses = 1_000_000_000_000
 var resetLabels = []string{"never", "every hour", "every day", "every week", "every month", "every year"}
 
 func (v *visit) confirmCreateLimit() (*confirmation, error) {
+	unit := v.blankUnitField("Currency")
+	unit.Hint, unit.Optional = unit.Hint+". Empty: count uses", true
+
 	form := &confirmation{
 		Title: "New limit", Area: "Limits", Button: "Create limit", Back: v.To("limits"),
 		Text: "A limit caps uses or spending. It applies to the campaigns that you attach it to, and counts them together.",
 		Fields: []field{
 			{Name: "id", Label: "ID", Hint: "Such as once-a-day", Max: maxIDBytes},
 			{Name: "max", Label: "Maximum", Hint: "A number of uses, or an amount if you enter a currency", Max: 30},
-			{Name: "currency", Label: "Currency", Hint: "Empty: count uses", Optional: true, Max: 12},
+			unit,
 			{Name: "by", Label: "For each", Hint: "Order attributes, separated by commas. Empty: all orders together", Value: customerAttribute, Optional: true},
 			{Name: "per", Label: "Resets", Options: resetLabels},
 			{Name: "every", Label: "Length of a period", Hint: "Such as 5 for five hours, which needs a start. Empty: 1", Optional: true, Max: 4},

@@ -20,7 +20,7 @@ func alertsField(value string) field {
 // percentsArg parses the value of alertsField.
 func (v *visit) percentsArg() (percents []uint32, err error) {
 	for _, text := range splitList(v.arg("alerts")) {
-		n, err := strconv.ParseUint(strings.TrimSuffix(text, "%"), 10, 8)
+		n, err := strconv.ParseUint(withoutPercentSign(text), 10, 8)
 		if err != nil || n < 1 || n > 100 {
 			return nil, formError(fmt.Sprintf("An alert is at %q (allowed: a whole percentage from 1 to 100).", text))
 		}

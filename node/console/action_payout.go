@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/money"
@@ -53,7 +54,42 @@ func (v *visit) confirmPayout() (*confirmation, error) {
 		},
 	}
 	v.restoreValues(form.Fields)
-	return v.withRefundPreview(form, s, v.payoutRequest), nil
+	return v.withRefundPreview(form, s, v.payoutRequest), v.remarkOnRefundID(form)
+}
+
+// remarkOnRefundID names the other orders that have the form's refund ID. It is no error, because one bank transfer can pay
+// out several orders.
+func (v *visit) remarkOnRefundID(form *confirmation) error {
+	refund := v.arg("refund")
+	if refund == "" {
+		return nil
+	}
+
+	res, err := v.reservations.FindReservations(v.ctx, &cofferv1.FindReservationsRequest{Id: refund, PageSize: sampledOrders})
+	if err != nil {
+		return ignoreFailedLookup(err)
+	}
+
+	orders := res.GetOrderIds()
+	for _, r := range res.GetReservations() {
+		orders = append(orders, r.GetOrderId())
+	}
+	slices.Sort(orders)
+
+	for _, order := range slices.Compact(orders) {
+		if order == v.arg("id") {
+			continue
+		}
+
+		s, err := v.orderState(order)
+		if err != nil {
+			return err
+		}
+		if s.hasRefund(refund) {
+			form.Notes = append(form.Notes, "Order "+order+" already has the refund "+refund+". Check the ID at your provider.")
+		}
+	}
+	return nil
 }
 
 func (v *visit) payoutRequest(s orderSummary) (*cofferv1.RefundOrderRequest, error) {
@@ -126,7 +162,7 @@ func (v *visit) previewStoreCredit(form *confirmation, s orderSummary) error {
 		return err
 	}
 
-	if err := checkOwed(s, g.GetAmountMinor()); err != nil {
+	if err := cmp.Or(checkOwed(s, g.GetAmountMinor()), v.checkRecipient()); err != nil {
 		return err
 	}
 

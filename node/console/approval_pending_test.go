@@ -61,7 +61,7 @@ func TestCampaignShowsPendingFunds(t *testing.T) {
 
 	b.fill(b.open("fund?id=AUTUMN"), "amount", "70", "reason", "more").omits(t, "customer?id")
 	for _, path := range []string{"budget?id=AUTUMN", "fund?id=AUTUMN"} {
-		b.open(path).text().has(t, waitingNotice+" Fund AUTUMN", "70.00 BRL")
+		b.open(path).text().has(t, waitingNotice+" Add funds to AUTUMN", "70.00 BRL")
 	}
 }
 

@@ -34,7 +34,7 @@ func waiverOf(r *cofferv1.Approval) string { return requestValue(r, "waiver") }
 
 // approvalSummary describes what a request is for.
 func approvalSummary(r *cofferv1.Approval) string {
-	operation := capitalize(enumLabel(r.GetOperation()))
+	operation := operationVerb(r.GetOperation())
 	code, isAboutCode := convert.CodeOfApproval(r)
 
 	switch {
@@ -46,8 +46,9 @@ func approvalSummary(r *cofferv1.Approval) string {
 		return "Change the discount of " + r.GetBudget()
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT, r.GetOrderId() == "":
 		return operation + " " + cmp.Or(r.GetBudget(), r.GetId())
-	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_REFUND:
-		return "Refund charge " + r.GetOrderId()
+	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_REFUND,
+		r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_RECLAIM:
+		return operation + " " + r.GetOrderId()
 	case r.GetBenefitKey() != "":
 		return operation + " " + r.GetBenefitKey() + " of order " + r.GetOrderId()
 	}
@@ -62,7 +63,7 @@ func orderRequestVerb(r *cofferv1.Approval) string {
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_RECLAIM:
 		return "Record a payment for"
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_UNDO_REFUND:
-		return "Undo a refund of"
+		return operationVerb(r.GetOperation())
 	case requestHas(r, "never_received"):
 		return "Undo the collection " + requestValue(r, "payment_id") + " of"
 	case requestHas(r, "reversal"):

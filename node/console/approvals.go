@@ -102,7 +102,7 @@ func (v *visit) approval() (*page, error) {
 	for _, rule := range r.GetPolicy().GetRules() {
 		d.Terms = append(d.Terms, labeledText{"Rule", ruleText(rule)})
 	}
-	return &page{Title: "Request " + r.GetApprovalId(), Area: "Approvals", Name: "approval", Data: d, CLI: "coffer approval get " + shellQuote(r.GetApprovalId())}, nil
+	return &page{Title: d.Summary, Area: "Approvals", Name: "approval", Data: d, CLI: "coffer approval get " + shellQuote(r.GetApprovalId())}, nil
 }
 
 // ruleText describes an approval rule.

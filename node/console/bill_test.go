@@ -83,9 +83,10 @@ func TestOrderWithoutABenefitIsFound(t *testing.T) {
 	s.sellSofa()
 	s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "sofa", RefundId: "re_sofa", GoodwillMinor: 100}))
 
-	for _, query := range []string{"sofa", "pi_sofa", "re_sofa", anasMail} {
+	for _, query := range []string{"sofa", "pi_sofa", "re_sofa"} {
 		b.send("search", "q", query).isAt(t, sofaPage)
 	}
+	b.send("search", "q", anasMail).has(t, sofaPage, "customer?id="+ana)
 	b.open(sofaPage).has(t, "customer?id="+ana)
 	b.open("store-credit?order=sofa").has(t, `value="`+ana+`"`)
 

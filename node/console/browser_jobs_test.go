@@ -141,10 +141,10 @@ func threeJobs(t *testing.T, ctx context.Context) { //nolint:revive // t comes f
 func launchCampaign(u *user) {
 	u.login("auditor")
 	u.sees("No campaigns yet", "Ask an operator")
-	u.isRefused("Create a campaign…", "create-campaign")
+	u.isRefused("New campaign…", "create-campaign")
 
 	u.login("operator")
-	u.click("Create a campaign…")
+	u.click("New campaign…")
 	u.choose("A percentage", "A shared code")
 	u.click("Continue")
 	u.fill("Percent off", "20")

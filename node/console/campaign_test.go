@@ -82,7 +82,7 @@ func TestCampaignNeedsApproval(t *testing.T) {
 	marketer.login(w.tokens["operator"], "")
 	approver.login(w.tokens["approver"], "")
 	request := marketer.fill(marketer.open(sale))
-	request.has(t, "Fund SALE", "100.00")
+	request.has(t, "Add funds to SALE", "100.00")
 	marketer.open("budgets").has(t, ">not funded<")
 	approver.fill(approver.open("approve?seen=1&id="+request.url.Query().Get("id"))).has(t, "You approved the request.")
 	marketer.open("budget?id=SALE").has(t, ">open<", "SAVE20")
@@ -129,7 +129,7 @@ func TestManageCampaign(t *testing.T) {
 	if got := w.Totals(storetest.Budget("SALE")); got != (ledger.Balances{Funded: 10_000, Committed: 10_000}) {
 		t.Errorf("the budget has %+v", got)
 	}
-	b.fill(b.open("create-wallet"), "id", "c-1", "currency", "credit").has(t, "The wallet was created.", "CREDIT")
+	b.fill(b.open("create-wallet"), "id", "c-1", "currency", "credit", "new.CREDIT", "yes").has(t, "The wallet was created.", "CREDIT")
 	w.Audit()
 }
 

@@ -54,12 +54,13 @@ func isGiftCard(c *cofferv1.Coupon) bool { return c.GetKind() == cofferv1.CodeKi
 
 func cardName(c *cofferv1.Coupon) string { return "gift card " + maskedCode(c) }
 
-// NameOf returns what pages call a campaign or wallet: "gift card …K7PA" for a gift card, and otherwise its name.
+// NameOf returns what pages call a campaign or wallet: "gift card …K7PA" for a gift card, the like for a random
+// name, and otherwise its name.
 func (v *visit) NameOf(budget string) string {
 	if card := v.Card(budget); card != nil {
 		return cardName(card)
 	}
-	return budget
+	return withoutRandomNames(budget)
 }
 
 // Label is like NameOf for a heading or a table cell.
@@ -67,7 +68,7 @@ func (v *visit) Label(budget string) string {
 	if v.Card(budget) != nil {
 		return capitalize(v.NameOf(budget))
 	}
-	return budget
+	return walletLabel(budget)
 }
 
 // cardRow is a code in the list of gift cards.

@@ -79,7 +79,7 @@ func (v *visit) LabelOfCase(c *cofferv1.Case) string {
 	if card := v.cardOfCase(c, c.GetBudget()); card != nil {
 		return capitalize(cardName(card))
 	}
-	return c.GetBudget()
+	return walletLabel(c.GetBudget())
 }
 
 // keepOldCards finds the cards of which uses has only replaced codes, and returns their wallets. The rest of the page calls

@@ -156,14 +156,20 @@ func (d *caseData) Rejection() *cofferv1.ApprovalEvent {
 // caseSubject returns the subject of a case, or "" if that is the case's order or an ID that Coffer has made up for it.
 func caseSubject(c *cofferv1.Case) string {
 	madeUp := c.GetOrderId() != "" && strings.HasPrefix(c.GetSubject(), "$")
-	if madeUp || c.GetSubject() == c.GetOrderId() {
+	isRequest := c.GetKind() == "APPROVAL_ASKED"
+	if madeUp || isRequest || c.GetSubject() == c.GetOrderId() {
 		return ""
 	}
 	return c.GetSubject()
 }
 
-// caseName returns the subject of a case, or else its order.
-func caseName(c *cofferv1.Case) string { return cmp.Or(caseSubject(c), "order "+c.GetOrderId()) }
+// caseName returns the subject of a case, or else its order, campaign or wallet.
+func caseName(c *cofferv1.Case) string {
+	if c.GetOrderId() == "" {
+		return cmp.Or(caseSubject(c), c.GetBudget(), "settings")
+	}
+	return cmp.Or(caseSubject(c), "order "+c.GetOrderId())
+}
 
 // caseTitle returns the kind and the name of a case.
 func caseTitle(c *cofferv1.Case) string { return caseLabel(c.GetKind()) + " (" + caseName(c) + ")" }
@@ -186,7 +192,7 @@ func (v *visit) confirmCloseCase() (*confirmation, error) {
 	return &confirmation{
 		Notes: notes,
 		Title: "Close case: " + caseTitle(res.GetCase()), Area: "Cases", Button: "Close case", Back: v.To("case", "id", id),
-		Text:   capitalize(res.GetCase().GetEvidence()) + ". Closing the case moves no money, so explain why no repair is needed. The same discrepancy does not reopen it.",
+		Text:   caseEvidence(res.GetCase()) + ". Closing the case moves no money, so explain why no repair is needed. The same discrepancy does not reopen it.",
 		Fields: []field{reasonField(v, "Saved with the case"), {Name: "seen", Value: res.GetCase().GetDigest(), Hidden: true}},
 	}, nil
 }

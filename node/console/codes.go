@@ -190,7 +190,7 @@ func (v *visit) askDiscountOfNewCodes(form *confirmation, b *cofferv1.Budget) (e
 
 	form.Notes = unpricedNotes(payload, b.GetDiscount())
 	if payload == "" && b.GetDiscount() == nil {
-		form.Notes = []string{"The campaign has no discount. Enter one below, unless your checkout prices codes itself: HoldCart refuses a code without one."}
+		form.Notes = []string{"The campaign has no discount. Enter one below, unless your checkout prices codes itself: a cart refuses a code without one."}
 	}
 
 	form.Fields = append(form.Fields, v.discountFields(payload, b)...)

@@ -37,6 +37,8 @@ type customerData struct {
 
 	// Matches lists what the search finds for an ID that is no customer's, such as an e-mail address.
 	Matches []searchResult
+	// Teams lists the wallets that such an ID spends from as a team's member.
+	Teams []string
 
 	// Erasures is set on the page without a customer, if the user may read erasures.
 	Erasures *erasureList
@@ -198,6 +200,10 @@ func (v *visit) customer() (*page, error) {
 	if !d.Known() {
 		g.Go(func() (err error) {
 			d.Matches, _, err = v.find(id, "")
+			return err
+		})
+		g.Go(func() (err error) {
+			d.Teams, err = v.searchServices().Teams(v.ctx, id)
 			return err
 		})
 	}

@@ -181,7 +181,7 @@ func TestAddressUnderCustomersFindsItsOrders(t *testing.T) {
 
 	const warning = "No recent order or coupon has the customer ID"
 	credit := []string{"amount", "5", "currency", "BRL", "reason", "late"}
-	for _, id := range []string{"c-55%40example.com", "C-55"} {
+	for _, id := range []string{"c-56%40example.com", "C-55"} {
 		form := b.open("goodwill?id=" + id)
 		form.has(t, warning)
 		b.preview(form, credit...).has(t, warning)
@@ -189,7 +189,8 @@ func TestAddressUnderCustomersFindsItsOrders(t *testing.T) {
 	b.preview(b.open("goodwill?id=c-55"), credit...).omits(t, warning)
 
 	s.returnSock()
-	b.preview(b.open("store-credit?order=lined"), "id", "c-55@example.com", "reason", "asked").has(t, warning)
+	b.preview(b.open("store-credit?order=lined"), "id", "C-55", "reason", "asked").has(t, warning)
+	b.preview(b.open("store-credit?order=lined"), "id", "c-55@example.com", "reason", "asked").has(t, "is the address of the customer c-55. Enter that ID")
 }
 
 func TestWalletNamesItsCustomer(t *testing.T) {

@@ -98,9 +98,12 @@ func (v *visit) payloadArg(currency string) (string, error) {
 	return launch.Payload(d)
 }
 
+// withoutPercentSign turns "25%" and "25 %" into "25".
+func withoutPercentSign(text string) string { return strings.TrimSpace(strings.TrimSuffix(text, "%")) }
+
 // parsePercentOff returns 0 only if the text is empty.
 func parsePercentOff(text string) (float64, error) {
-	n, err := strconv.ParseFloat(text, 64)
+	n, err := strconv.ParseFloat(withoutPercentSign(text), 64)
 	if text != "" && (err != nil || n == 0) {
 		return 0, formError(fmt.Sprintf("The percentage is %.40q (allowed: a number above 0, such as 12.5).", text))
 	}

@@ -47,6 +47,7 @@
 //     top codes come from the first 100, starting with the shared ones.
 //   - A customer's page shows up to 40 limits that count by customer alone, and the wallets that have the customer's ID
 //     or appear in their latest orders and gift cards.
+//   - A form offers the units of 50 campaigns, 10 orders, 10 wallets and today's sums of all wallets, and asks about any other.
 //   - A page looks for its pending requests among the 200 open ones that expire first, and says so if there are more.
 //   - The form that undoes a void lists the voids of up to 16 grants, from the wallet's own list and its latest 500 entries.
 //   - Refusals come from the best-effort log of shard/record, which omits those of sagas. Only the console and the API

@@ -92,7 +92,7 @@ func userErrorOf(err error) userError {
 	}
 	problem.Text = capitalize(problem.Text) + "."
 	if d.GetNext() != "" {
-		problem.Next = capitalize(d.GetNext()) + "."
+		problem.Next = capitalize(commandHint.ReplaceAllString(d.GetNext(), "")) + "."
 	}
 	if wording, ok := errorWording[d.GetReason()]; ok {
 		problem.Title, problem.Next = wording.Title, wording.Next

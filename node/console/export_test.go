@@ -19,3 +19,6 @@ func Actions() map[string]string {
 
 // HasSubject reports whether an action's form is checked against its subject.
 func HasSubject(path string) bool { return subjectReaders[path] != nil }
+
+// RewordImport exposes the rewording of an import's advice to tests.
+func RewordImport(advice string) string { return new(importData).reword(advice) }

@@ -18,6 +18,7 @@ type field struct {
 	Hidden, Optional         bool
 	Wide                     bool // spans both columns of a grouped form
 	Max                      int  // maximum length
+	isUnit                   bool // a unit that is not among the Suggestions needs a confirmation
 }
 
 // choice is a radio button.

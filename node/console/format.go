@@ -186,29 +186,20 @@ var caseLabels = map[string]string{
 // caseLabel describes a kind of case.
 func caseLabel(kind string) string { return cmp.Or(caseLabels[kind], capitalize(lowerWords(kind))) }
 
-// approvalEvidence matches the evidence of an APPROVAL_ASKED case.
-var approvalEvidence = regexp.MustCompile(`^(.+) requested ([A-Z_]+) \(`)
-
-// caseEvidence returns a case's evidence as a sentence. For an approval request, it leaves the requester's name
-// uncapitalized and replaces the command's API name with its label.
-func caseEvidence(c *cofferv1.Case) string {
-	m := approvalEvidence.FindStringSubmatch(c.GetEvidence())
-	if c.GetKind() != "APPROVAL_ASKED" || m == nil {
-		return capitalize(c.GetEvidence())
-	}
-	command := cmp.Or(displayNames["ENTRY_TYPE_"+m[2]], displayNames[m[2]], lowerWords(m[2]))
-	return strings.Replace(c.GetEvidence(), m[0], "Requested by "+m[1]+": "+command+" (", 1)
-}
-
 // noteCause matches the cause of a NOTE entry, such as note:code.created:c2e4eb2c4a08f98b.
 var noteCause = regexp.MustCompile(`^note:([a-z_]+)\.([a-z_]+):[0-9a-f]+$`)
 
 // displayCause formats the cause of a ledger entry.
-func displayCause(cause string) string {
-	if m := noteCause.FindStringSubmatch(cause); m != nil {
+func displayCause(e *cofferv1.Entry) string {
+	if m := noteCause.FindStringSubmatch(e.GetCause()); m != nil {
 		return lowerWords(m[1] + " " + m[2])
 	}
-	return displayReason(cause)
+
+	cause := displayReason(e.GetCause())
+	if cause == paymentReversal && e.GetCorrelationId() != "" {
+		return cause + ": " + e.GetCorrelationId()
+	}
+	return cause
 }
 
 // inputAmount formats an amount as a form accepts it, without thousands separators.

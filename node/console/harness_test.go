@@ -275,7 +275,7 @@ var (
 	asked  = regexp.MustCompile(`(?s)<form class="ask" method="(\w+)" action="([^"]*)">(.*?)</form>`)
 	filled = regexp.MustCompile(`name="([\w.]+)" value="([^"]*)"`)
 
-	unchecked = regexp.MustCompile(`<input type="(radio|checkbox)" name="\w+" value="[^"]*"( required)?>`)
+	unchecked = regexp.MustCompile(`<input type="(radio|checkbox)" name="[\w.]+" value="[^"]*"( required)?>`)
 )
 
 // formOf returns the method and the target of the page's form, and what a browser would send after entering the values.

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strconv"
 	"strings"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -28,32 +27,22 @@ const (
 	maxImportFormBytes = 3 * maxImportBytes
 
 	errImportTooLarge = formError("The file is larger than 2 MiB. Split it, or import it with the command line.")
-	replaceChoice     = "Replace them"
-	claimsChoice      = "Can be claimed, because nobody has them yet"
-	stopChoice        = "Stop the import"
-	keepChoice        = "Keep them"
-	spentChoice       = "Empty them, because they are spent"
-	noCombiningChoice = "Convert them; a cart then takes only one"
-	allShippingChoice = "Convert it for every country and rate"
-	translateChoice   = "Convert them for carts"
-	noHeaderChoice    = "Is data; the columns are named 1, 2 and so on"
-	keepIDsChoice     = "Take them as they are written"
-	commaChoice       = "With a decimal comma: 1.355,90"
-	pointChoice       = "With a decimal point: 1,355.90"
 )
-
-var missingChoices = map[string]importer.Missing{keepChoice: importer.MissingIsKept, spentChoice: importer.MissingIsSpent}
 
 // importData is the template data of the import page.
 type importData struct {
 	// Budget is the campaign of the codes, or empty for gift cards and store credit. Back is the URL of their list.
 	Budget, Back string
-	Fields       []field
+	// Fields has the settings, once there is a file.
+	Fields []field
 	// Content is the file in base 64.
 	Content string
 	Report  *importer.Report
 	Error   *userError
 }
+
+// Settings returns the fields as a form.
+func (d *importData) Settings() *confirmation { return &confirmation{Fields: d.Fields} }
 
 // CanImport reports whether the user may import codes and balances.
 func (v *visit) CanImport() bool { return v.May(cofferv1connect.ImportServiceImportRecordsProcedure) }
@@ -70,43 +59,15 @@ func (v *visit) importPage() {
 		d.Back = v.To("codes", "id", d.Budget)
 		p.Title, p.Area, p.CLI = "Import codes into "+d.Budget, "Campaigns", "coffer code import "+shellQuote(d.Budget)+" FILE"
 	}
-	d.Fields = importFields(d.Budget != "")
-	v.restoreValues(d.Fields)
 	if v.r.Method == http.MethodPost {
+		d.Fields = v.importFields(d.Budget != "")
 		if err := v.runImport(d); err != nil {
 			d.Report, d.Error = nil, new(userErrorOf(err))
 			p.Status = d.Error.status
 		}
+		d.askForSettings()
 	}
 	v.render(p)
-}
-
-func importFields(codes bool) []field {
-	first := []field{{Name: "currency", Label: "Currency", Hint: "If the file has no currency column (--currency)."}}
-	missing := []string{stopChoice, keepChoice, spentChoice}
-	if codes {
-		missing = []string{stopChoice, keepChoice}
-		first = []field{
-			{Name: "uses", Label: "Uses of each code", Hint: "For rows without a maximum: a number (--uses), or unlimited (--unlimited)."},
-			{Name: "translate", Label: "Discounts from Shopify or WooCommerce (--translate)", Options: []string{"Keep them as text", translateChoice}},
-			{Name: "combining", Label: "Converted codes that have combined (--no-combining)", Options: []string{stopChoice, noCombiningChoice}},
-			{Name: "shipping", Label: "Converted free shipping (--all-shipping)", Options: []string{stopChoice, allShippingChoice}},
-			{Name: "payload", Label: "Columns for the payload", Hint: "Headings, separated by commas (--payload-column)."},
-			{Name: "claims", Label: "Unused codes without a customer (--claims)", Options: []string{"Are already handed out", claimsChoice}},
-		}
-	}
-	return append(first, []field{
-		{Name: "sheet", Label: "Sheet", Hint: "If a workbook has several; choose the file again with it (--sheet)."},
-		{Name: "encoding", Label: "Character set", Hint: "If it is not UTF-8 or UTF-16, such as windows-1252, gbk or shift_jis (--encoding)."},
-		{Name: "header", Label: "The first row (--no-header)", Options: []string{"Has the headings", noHeaderChoice}},
-		{Name: "columns", Label: "Columns", Hint: "For other headings, such as code=Voucher, ends=Last day (--column)."},
-		{Name: "ignore", Label: "Columns to leave out", Hint: "Headings, separated by commas (--ignore-column)."},
-		{Name: "dates", Label: "Order of day and month", Hint: "dmy or mdy, if the file does not show it (--date-order)."},
-		{Name: "numbers", Label: "Amounts (--decimal-comma, --decimal-point)", Options: []string{"As the file shows", commaChoice, pointChoice}},
-		{Name: "ids", Label: "IDs and codes that look like mistakes (--keep-ids)", Options: []string{stopChoice, keepIDsChoice}},
-		{Name: "update", Label: "Changed rows (--update)", Options: []string{stopChoice, replaceChoice}},
-		{Name: "missing", Label: "Earlier rows that an update lacks (--missing)", Options: missing},
-	}...)
 }
 
 // runImport previews the uploaded file, and imports it if the form confirms that and the file has no problem.
@@ -122,6 +83,9 @@ func (v *visit) runImport(d *importData) error {
 		return err
 	}
 	d.Content = base64.RawURLEncoding.EncodeToString(content)
+	if d.Fields, err = v.askAboutNewUnit(d.Fields); err != nil {
+		return err
+	}
 	opt, err := v.importOptions(d.Budget)
 	if err != nil {
 		return err
@@ -174,39 +138,4 @@ func (v *visit) uploadedFile() ([]byte, error) {
 		return nil, errImportTooLarge
 	}
 	return content, nil
-}
-
-func (v *visit) importOptions(budget string) (importer.Options, error) {
-	opt := importer.Options{
-		Kind: importer.Wallets, Budget: budget, Zone: v.zone, Currency: v.arg("currency"), DateOrder: v.arg("dates"),
-		Update: v.arg("update") == replaceChoice, Ignore: strings.Split(v.arg("ignore"), ","), Columns: map[string]string{},
-		Terms: &cofferv1.CodeTerms{}, Claimable: v.arg("claims") == claimsChoice, Missing: missingChoices[v.arg("missing")],
-		Encoding: v.arg("encoding"), NoHeader: v.arg("header") == noHeaderChoice, KeepIDs: v.arg("ids") == keepIDsChoice,
-		Numbers: table.NewNumbers(v.arg("numbers") == commaChoice, v.arg("numbers") == pointChoice),
-	}
-	isComma := func(r rune) bool { return r == ',' }
-	if budget != "" {
-		opt.Kind, opt.Payload = importer.Codes, strings.FieldsFunc(v.arg("payload"), isComma)
-		opt.Translate = v.arg("translate") == translateChoice
-		opt.NoCombining, opt.AllShipping = v.arg("combining") == noCombiningChoice, v.arg("shipping") == allShippingChoice
-		opt.GetBudget = func(name string) (*cofferv1.Budget, error) {
-			res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: name})
-			return res.GetBudget(), err
-		}
-	}
-	for pair := range strings.FieldsFuncSeq(v.arg("columns"), isComma) {
-		key, heading, ok := strings.Cut(pair, "=")
-		if !ok {
-			return opt, formError("Write each column as FIELD=HEADING.")
-		}
-		opt.Columns[strings.TrimSpace(key)] = strings.TrimSpace(heading)
-	}
-	if text := v.arg("uses"); text != "" {
-		uses, err := strconv.ParseInt(strings.Replace(strings.ToLower(text), "unlimited", "-1", 1), 10, 64)
-		if err != nil {
-			return opt, formError("Enter the uses as a whole number, or as unlimited.")
-		}
-		opt.Terms.Uses = &uses
-	}
-	return opt, nil
 }

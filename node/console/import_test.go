@@ -86,7 +86,7 @@ func TestImportTranslatesDiscounts(t *testing.T) {
 
 	const path = "import?id=B"
 	preview := b.upload(path, "post_title,discount_type,coupon_amount,product_ids\nSEVEN,fixed_cart,7,\nSOCKS,percent,50,17\n")
-	preview.has(t, "pass --translate")
+	preview.has(t, "use “Discounts from Shopify or WooCommerce” set to “Convert them for carts”")
 
 	preview = b.send(path, "form", preview.field("form"), "content", preview.field("content"), "translate", "Convert them for carts")
 	b.fill(preview, "reason", "move").has(t, "The file was imported", "2 new", "the codes on line 3, which cannot be translated")
@@ -120,23 +120,25 @@ func TestImportOffersWhatItsErrorsAskFor(t *testing.T) {
 	d := newDesk(t)
 
 	for _, c := range []struct {
-		flag, file, total string
-		choices           []string
+		advice, file, total string
+		choices             []string
 	}{
-		{"--decimal-comma", "wallet,balance,currency\nw-1,1.250,BRL\n", "1,250.00 BRL", []string{"numbers", "With a decimal comma: 1.355,90"}},
-		{"--decimal-point", "wallet,balance,currency\nw-1,\"1,250\",BRL\n", "1,250.00 BRL", []string{"numbers", "With a decimal point: 1,355.90"}},
-		{"--keep-ids", "wallet,balance,currency\n1.23457E+17,3.00,BRL\n", "3.00 BRL", []string{"ids", "Take them as they are written"}},
-		{"--encoding", "wallet,balance,currency\nJos\xe9,4.00,BRL\n", "4.00 BRL", []string{"encoding", "windows-1252"}},
-		{"--no-header", "w-1,5.00,BRL\nw-2,1.00,BRL\n", "6.00 BRL", []string{
+		{"“Amounts” set to “With a decimal comma", "wallet,balance,currency\nw-1,1.250,BRL\n", "1,250.00 BRL", []string{"numbers", "With a decimal comma: 1.355,90"}},
+		{"use “Amounts” set to “With a decimal point", "wallet,balance,currency\nw-1,\"1,250\",BRL\n", "1,250.00 BRL", []string{"numbers", "With a decimal point: 1,355.90"}},
+		{"set to “Take them as they are written”", "wallet,balance,currency\n1.23457E+17,3.00,BRL\n", "3.00 BRL", []string{"ids", "Take them as they are written"}},
+		{"with “Character set”", "wallet,balance,currency\nJos\xe9,4.00,BRL\n", "4.00 BRL", []string{"encoding", "windows-1252"}},
+		{"use “The first row”", "w-1,5.00,BRL\nw-2,1.00,BRL\n", "6.00 BRL", []string{
 			"header", "Is data; the columns are named 1, 2 and so on", "columns", "wallet=1, balance=2, currency=3",
 		}},
 	} {
 		refused := d.b.upload("import", c.file)
-		refused.has(t, `name="`+c.choices[0]+`"`)
-		if n := strings.Count(refused.body, c.flag); n < 2 {
-			t.Errorf("the page names %s %d times, want it in the error and in the form", c.flag, n)
-		}
-		if isList := c.flag != "--encoding"; isList {
+		refused.has(t, c.advice)
+		refused.wantStaffWords(t, "an operator")
+
+		asked := refused.part(`name="file"`, "<summary>Other settings")
+		asked.has(t, `name="`+c.choices[0]+`"`)
+		asked.omits(t, `name="sheet"`, `name="dates"`)
+		if isList := c.choices[0] != "encoding"; isList {
 			refused.has(t, "<option>"+c.choices[1]+"<")
 		}
 
@@ -144,4 +146,20 @@ func TestImportOffersWhatItsErrorsAskFor(t *testing.T) {
 		preview.omits(t, `role="alert"`)
 		preview.has(t, "Total</dt><dd><b>"+c.total)
 	}
+}
+
+func TestImportBeginsWithTheFile(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	d.b.open("import").unfolded().omits(t, "<select", `type="text"`)
+
+	refused := d.b.upload("import", "wallet,balance\nw-1,5\n")
+	refused.has(t, "specify it with “Columns” set to “currency=NAME”, or use “Currency”")
+
+	again := []string{"form", refused.field("form"), "content", refused.field("content"), "currency", "EURO"}
+	d.b.send("import", again...).has(t, "EURO is not a currency")
+	d.b.upload("import", "wallet,balance,currency\nw-1,--update,BRL\n").has(t, `"--update"`)
+
+	again[len(again)-1] = "CREDIT"
+	d.b.fill(d.b.send("import", append(again, "new.CREDIT", "yes")...), "reason", "move").has(t, "The file was imported")
 }

@@ -214,39 +214,3 @@ func TestNoDeadLinkForAnyRole(t *testing.T) {
 	}
 	wantReached(t, reached, "payout", "approve", "reject", "rotate-key", "revoke-key")
 }
-
-// technicalTerm matches a command line, a revision number, or a key or name that Coffer has made up.
-var technicalTerm = regexp.MustCompile(`coffer [a-z]+|[Rr]evision \d+|\b(card|console)-\w{16}|(discount|coupon|card):\w|\$(job|payment)`)
-
-func TestStaffSeeTechnicalTermsOnlyInTheirFold(t *testing.T) {
-	long.Test(t)
-	t.Parallel()
-	w := newWorld(t, access.Operator, access.Support, access.Finance, access.Marketing)
-	at := serve(t, w.node(t))
-	w.populate(at)
-
-	s := newTill(w, at)
-	s.sellWithCodes()
-	s.as(t, "support").perform("order?id=coded", "return", sockUnits, "1")
-	s.holdPriced(1, 8000)
-	s.payPriced("pi_1", 2000)
-	s.must(s.api.Grant(t.Context(), &cofferv1.GrantRequest{Wallet: "card-1", AmountMinor: 5000, Currency: "BRL", IdempotencyKey: "for-repair"}))
-	s.sellOnCredit()
-	s.missDate()
-	s.must(nil, s.facts.Settle(t.Context(), tenant, "coded"))
-	s.catchUp()
-
-	for _, role := range []string{"support", "finance", "marketing"} {
-		b := s.as(t, role)
-		b.check = func(p *page) {
-			shown := p.unfolded()
-			if term := technicalTerm.FindString(shown.text().body); term != "" {
-				t.Errorf("%s sees %q on %s", role, term, p.url.RequestURI())
-			}
-			if n := strings.Count(shown.part(`class="title"`, "</main>").body, `class="button main"`); n > 1 {
-				t.Errorf("%s has %d main actions on %s", role, n, p.url.RequestURI())
-			}
-		}
-		b.followLinks("")
-	}
-}

@@ -30,7 +30,8 @@ func checkoutNotes(d *cofferv1.Discount) (notes []string) {
 // unpricedNotes warns if HoldCart finds no discount for a code with the given payload. d is its campaign's discount.
 func unpricedNotes(payload string, d *cofferv1.Discount) []string {
 	if warning := launch.Unpriced(payload, d); warning != "" {
-		return []string{capitalize(warning) + "."}
+		reason, _, _ := strings.Cut(warning, ", so ") // the rest names calls of the API
+		return []string{capitalize(reason) + ", so a cart refuses the code, unless your checkout prices it itself."}
 	}
 	return nil
 }

@@ -141,7 +141,7 @@ func TestLaunchEachKind(t *testing.T) {
 		{
 			"shop", "shared",
 			[]string{"code", "SAVE"},
-			"A discount that your shop prices, with the code SAVE.", "so HoldCart refuses the code",
+			"A discount that your shop prices, with the code SAVE.", "so a cart refuses the code",
 			[]string{"percent", "minimum", "combines"},
 			10500,
 		},
@@ -311,7 +311,7 @@ func TestChangeEachKind(t *testing.T) {
 	o.wantDue(10200)
 	b.open("budgets").has(t, "3.00 BRL off (automatic)")
 
-	b.previewOf(b.open(changeSpring+"&offer=shop"), "reason", "r").has(t, "HoldCart will refuse the codes")
+	b.previewOf(b.open(changeSpring+"&offer=shop"), "reason", "r").has(t, "Carts will refuse the codes")
 	change("shop").has(t, "Priced by the shop", "Set the discount…")
 	o.wantDue(10500, "SAVE")
 }
@@ -464,11 +464,11 @@ func TestCodeWithoutADiscountWarns(t *testing.T) {
 	for _, path := range []string{"add-codes?id=SPRING&code=MORE", "issue-code?id=SPRING&customer=c-1"} {
 		form := b.open(path)
 		form.has(t, "The campaign has no discount.")
-		b.fill(form).has(t, "HoldCart finds no discount")
+		b.fill(form).has(t, "A cart finds no discount")
 	}
 
 	b.fill(b.open(changeSpring+"&offer=shipping"), "reason", "r")
 	b.open("search?q=BARE").lacks(t, "HoldCart")
-	b.fill(b.open("add-codes?id=SPRING"), "code", "OLD", "payload", `{"category":7}`).has(t, "HoldCart finds no discount")
+	b.fill(b.open("add-codes?id=SPRING"), "code", "OLD", "payload", `{"category":7}`).has(t, "A cart finds no discount")
 	b.open("search?q=OLD").has(t, unknown)
 }

@@ -57,7 +57,12 @@ func (v *visit) withTwoSteps(form *confirmation, check func() error) *confirmati
 	if v.subject.unchanged {
 		check = v.subject.unchangedError
 	}
-	if err := check(); err != nil {
+
+	var err error
+	if form.Fields, err = v.askAboutNewUnit(form.Fields); err == nil {
+		err = check()
+	}
+	if err != nil {
 		form.Error = new(userErrorOf(err))
 		return form
 	}

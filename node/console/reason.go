@@ -85,5 +85,31 @@ func (v *visit) wasSent() (bool, error) {
 // formKeySuffix matches the ID at the end of an attributed reason.
 var formKeySuffix = regexp.MustCompile(`, [A-Z2-7]{13}\)$`)
 
-// displayReason removes the ID from the text of an attributed reason. Other strings are unchanged.
-func displayReason(reason string) string { return formKeySuffix.ReplaceAllString(reason, ")") }
+// madeUpKeys has the keys that Coffer derives for commands, each with its words. The first that matches counts.
+var madeUpKeys = []struct {
+	key   *regexp.Regexp
+	words string
+}{
+	{regexp.MustCompile(`^payment/` + uuidPattern + `$`), "a payment"}, // its ID was too long for a key
+	{regexp.MustCompile(`^payment-(\d+)/` + uuidPattern + `$`), "a payment, month $1"},
+	{regexp.MustCompile(`^payment/(.+)$`), "payment $1"},
+	{regexp.MustCompile(`^payment-(\d+)/(.+)$`), "payment $2, month $1"},
+	{regexp.MustCompile(`^reversal/` + uuidPattern + `$`), paymentReversal},
+	{regexp.MustCompile(`^console-[A-Z2-7]{13}$`), "entered in the console"},
+}
+
+const (
+	uuidPattern     = `[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}`
+	paymentReversal = "refund or dispute of a payment"
+)
+
+// displayReason removes the ID from the text of an attributed reason, and puts a key that Coffer has made up into words. Other
+// strings are unchanged.
+func displayReason(reason string) string {
+	for _, k := range madeUpKeys {
+		if k.key.MatchString(reason) {
+			return k.key.ReplaceAllString(reason, k.words)
+		}
+	}
+	return formKeySuffix.ReplaceAllString(reason, ")")
+}

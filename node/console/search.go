@@ -76,17 +76,19 @@ func isPublicQuery(q string, rows []searchResult) bool {
 	return len(rows) > 0 && !mayBeCode
 }
 
+func (c *Console) searchServices() search.Services {
+	return search.Services{
+		Budgets: c.budgets, Coupons: c.coupons, Ledger: c.ledger, Limits: c.limits, Reservations: c.reservations, Payments: c.payments,
+	}
+}
+
 // find returns one page of the results for q, and the response that has its orders and charges.
 func (v *visit) find(q, token string) (rows []searchResult, _ *cofferv1.FindReservationsResponse, _ error) {
 	var matches []search.Match
 	var g errgroup.Group
 	if token == "" { // later pages list only orders and charges
-		services := search.Services{
-			Budgets: v.budgets, Coupons: v.coupons, Ledger: v.ledger, Limits: v.limits, Reservations: v.reservations,
-			Payments: v.payments,
-		}
 		g.Go(func() (err error) {
-			if matches, err = services.Find(v.ctx, q); err == nil {
+			if matches, err = v.searchServices().Find(v.ctx, q); err == nil {
 				matches, err = v.withGoodwillCustomer(matches, q)
 			}
 			return err
@@ -124,9 +126,11 @@ func (v *visit) withGoodwillCustomer(matches []search.Match, id string) ([]searc
 func (v *visit) searchResult(m search.Match) searchResult {
 	kind := capitalize(strings.Replace(m.Kind, "budget", "campaign", 1))
 	to := v.To(strings.Replace(m.Kind, "charge", "order", 1), "id", m.ID)
-	row := searchResult{Kind: kind, ID: m.Name, To: to, Description: capitalize(m.Description)}
+	row := searchResult{Kind: kind, ID: m.Name, To: to, Description: capitalize(v.Plain(m.Description))}
 
 	switch m.Kind {
+	case "member":
+		row.Kind, row.To = "Team member", v.To("customer", "id", m.ID)
 	case "wallet":
 		row.ID = v.Label(m.ID)
 	case "code":

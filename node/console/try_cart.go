@@ -109,9 +109,8 @@ func (v *visit) tryCart() (*page, error) {
 
 // triedCartForm returns the form with the values of the request.
 func (v *visit) triedCartForm() *triedCart {
-	currency, _ := v.currencyField() // it has only suggestions to lose
 	cart := []field{
-		currency,
+		v.unitField("Currency"),
 		amountInput("postage", "Shipping", "Such as 5.00", 0, ""),
 		tagsInput("cart_tags", "Tags of the cart", "Such as first-order", nil),
 		{Name: "codes", Label: "Codes", Hint: "Up to five, with commas between them", Optional: true, Max: 400},

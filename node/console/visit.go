@@ -168,6 +168,8 @@ type page struct {
 	Data any
 	// Status is the HTTP status; 0 means 200.
 	Status int
+	// RefusedFilter is set if the page is shown without the filter that was asked for.
+	RefusedFilter *refusedFilter
 }
 
 // Command returns the equivalent command line, including the tenant.
@@ -217,7 +219,7 @@ func (f frame) Flash() string {
 		msg += " These regions have not confirmed the change, and may not apply it yet: " + strings.ReplaceAll(names, ",", ", ") + "."
 	}
 	if msg != "" && q.Has("unpriced") {
-		msg += " HoldCart finds no discount for such a code, and refuses it. A checkout can still price it and call HoldOrder."
+		msg += " A cart finds no discount for such a code, and refuses it, unless your checkout prices it itself."
 	}
 	return msg
 }
@@ -227,7 +229,7 @@ func (v *visit) show(build view) {
 	p, err := build(v)
 	switch {
 	case err != nil:
-		v.renderError(err)
+		v.showFailure(err)
 	case p == nil: // the view has written the response itself
 	default:
 		v.render(p)

@@ -22,7 +22,7 @@ func (*visit) WalletLabel(w *cofferv1.Wallet) string {
 	if card := w.GetCard(); card != nil {
 		return "Gift card " + card.GetMaskedCode()
 	}
-	return w.GetWallet()
+	return walletLabel(w.GetWallet())
 }
 
 // walletCustomer returns the holder of a gift card, or a wallet's name if a customer with that ID has ordered, or "".
