@@ -14,7 +14,7 @@ import (
 
 // discountFlags holds the terms in which a code's discount differs from that of its campaign.
 type discountFlags struct {
-	Percent      *float64 `help:"Percentage off the goods, instead of what the campaign gives." placeholder:"12.5" range:"0 to 100" xor:"percent"`
+	Percent      *float64 `help:"Percentage off the goods, instead of what the campaign gives." placeholder:"12.5" range:"0 to 100" xor:"percent" percent:""`
 	AmountOff    string   `help:"Fixed amount off the goods, instead of what the campaign gives." type:"decimal" placeholder:"10.00" range:"more than 0" xor:"amount-off"`
 	FreeShipping bool     `help:"Pay for the shipping, alone or beside --percent or --amount-off." xor:"free-shipping"`
 	Minimum      string   `help:"The least that the goods must cost, or 0 for no minimum (default: the campaign's)." type:"decimal" placeholder:"50.00" range:"0 or more" xor:"minimum"`

@@ -255,6 +255,9 @@ var decimalNumber = regexp.MustCompile(`^[-+]?(\d+(_\d+)*\.?\d*|\.\d+)([eE][-+]?
 // largeTag marks a floating-point flag whose values reach the thousands, so that 12.000 is ambiguous.
 const largeTag = "large"
 
+// percentTag marks a percentage, which may have its sign, as in 25%.
+const percentTag = "percent"
+
 // decodeNumber is the mapper for numeric flags and arguments.
 func decodeNumber(k *kong.DecodeContext, target reflect.Value) error {
 	t, err := k.Scan.PopValue("number")
@@ -262,7 +265,12 @@ func decodeNumber(k *kong.DecodeContext, target reflect.Value) error {
 		return err
 	}
 	s, formatHint := t.String(), "a whole number"
-	digits := strings.ReplaceAll(decimalNumber.FindString(s), "_", "")
+	number := s
+	if k.Value.Tag.Has(percentTag) {
+		number = strings.TrimSuffix(s, "%")
+	}
+
+	digits := strings.ReplaceAll(decimalNumber.FindString(number), "_", "")
 	switch {
 	case k.Value.Tag.Has(largeTag) && paste.Grouped(s):
 		return newParseError(k.Value, s, paste.Ungrouped)

@@ -45,7 +45,7 @@ type budgetCreate struct {
 	Exhaustion     string        `help:"When to reject a reserve for insufficient funds: exact (the whole campaign is short) or strict (its bucket is short)." enum:"exact,strict" default:"exact"`
 	OnUnavailable  string        `help:"How a reserve responds when the store is unavailable: fail-closed or skip-benefit." enum:"fail-closed,skip-benefit" default:"fail-closed"`
 	Risk           string        `help:"Which findings freeze the campaign immediately: default (an inconsistent ledger) or strict (also an order that is held twice, or paid but not committed)." enum:"default,strict" default:"default" placeholder:"CLASS"`
-	OverPercent    int32         `help:"Percent by which a commit may exceed what was reserved (default: 0)." placeholder:"10" range:"0 to 1000"`
+	OverPercent    int32         `help:"Percent by which a commit may exceed what was reserved (default: 0)." placeholder:"10" range:"0 to 1000" percent:""`
 	OverAmount     string        `help:"Amount by which a commit may exceed what was reserved, in major units (default: 0)." type:"decimal" placeholder:"5.00" range:"0 or more"`
 	Limit          []string      `help:"Limit that applies to the campaign's spending; repeatable (see: coffer limit)." placeholder:"NAME"`
 	ReversalSink   string        `help:"Campaign that receives refunds after this one is closed." placeholder:"CAMPAIGN"`

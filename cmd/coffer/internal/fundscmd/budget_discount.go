@@ -23,7 +23,7 @@ const maxNamedOverrides = 10
 
 // discountFlags holds the terms of a campaign's discount.
 type discountFlags struct {
-	Percent        float64  `help:"Percentage off the goods, or off the units that a bundle would give away." placeholder:"12.5" range:"0 to 100"`
+	Percent        float64  `help:"Percentage off the goods, or off the units that a bundle would give away." placeholder:"12.5" range:"0 to 100" percent:""`
 	AmountOff      string   `help:"Fixed amount off the goods." type:"decimal" placeholder:"10.00" range:"more than 0"`
 	PerUnit        bool     `help:"Take the amount off each selected unit."`
 	Price          string   `help:"Fixed price of each unit, or with --buy of that many units. Three for 25.00 is --buy 3 --price 25.00." type:"decimal" placeholder:"25.00" range:"more than 0"`

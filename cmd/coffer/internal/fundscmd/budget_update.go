@@ -24,7 +24,7 @@ type budgetSettings struct {
 	Name       string         `help:"Display name of the campaign." placeholder:"NAME"`
 	Starts     time.Time      `help:"When the campaign starts accepting reservations; 1970-01-01T00:00:00Z means immediately." placeholder:"TIME"`
 	Ends       time.Time      `help:"When the campaign stops accepting reservations; existing ones can still be committed. 1970-01-01T00:00:00Z means never." placeholder:"TIME"`
-	AlertSpent *uint32        `help:"Emit an alert event when this percentage of the funds is spent or held; 0 disables the alert." placeholder:"80" range:"0 to 100"`
+	AlertSpent *uint32        `help:"Emit an alert event when this percentage of the funds is spent or held; 0 disables the alert." placeholder:"80" range:"0 to 100" percent:""`
 	AlertDry   *time.Duration `help:"Emit an alert event when the campaign will be exhausted within this time at the current rate; 0s disables the alert." placeholder:"2h" range:"0s to 9600h"`
 }
 
@@ -52,7 +52,7 @@ type budgetUpdate struct {
 	Exhaustion      string         `help:"When to reject a reserve for insufficient funds: exact or strict." enum:",exact,strict" default:"" placeholder:"POLICY"`
 	OnUnavailable   string         `help:"How a reserve responds when the store is unavailable: fail-closed or skip-benefit." enum:",fail-closed,skip-benefit" default:"" placeholder:"POLICY"`
 	Risk            string         `help:"Which findings freeze the campaign immediately: default or strict." enum:",default,strict" default:"" placeholder:"CLASS"`
-	OverPercent     *int32         `help:"Percent by which a commit may exceed what was reserved." placeholder:"10" range:"0 to 1000"`
+	OverPercent     *int32         `help:"Percent by which a commit may exceed what was reserved." placeholder:"10" range:"0 to 1000" percent:""`
 	OverAmount      string         `help:"Amount by which a commit may exceed what was reserved, in major units." type:"decimal" placeholder:"5.00" range:"0 or more"`
 	ReversalSink    string         `help:"Campaign that receives refunds after this one is closed; specify this campaign to clear the setting." placeholder:"CAMPAIGN"`
 	MaxLifetime     time.Duration  `help:"Maximum lifetime of a reservation, including extensions." placeholder:"168h" range:"1s to 9600h"`

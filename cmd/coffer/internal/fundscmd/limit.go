@@ -62,7 +62,7 @@ type limitCreate struct {
 	Anchor       string   `help:"Start of one period: a date or local time in --time-zone, or an RFC 3339 time (default: calendar periods)." placeholder:"2026-01-03"`
 	Fold         bool     `help:"Ignore case, surrounding white space and Unicode form when comparing attribute values."`
 	SkipMissing  bool     `help:"Exempt orders that lack an attribute of --by, such as those of guests, instead of rejecting them."`
-	AlertAt      []uint32 `help:"Publish an event when a subject reaches these percentages of its maximum, once per period." placeholder:"PERCENT" range:"1 to 100"`
+	AlertAt      []uint32 `help:"Publish an event when a subject reaches these percentages of its maximum, once per period." placeholder:"PERCENT" range:"1 to 100" percent:""`
 	AlertOnSpend *bool    `help:"Alert when a call settles or an order is paid (default: true). With --alert-on-spend=false, a hold alerts too." placeholder:"false"`
 	AllRegions   bool     `help:"Copy the limit to the other regions of each shared budget that lists it."`
 }

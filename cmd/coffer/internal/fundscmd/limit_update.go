@@ -21,7 +21,7 @@ type limitUpdate struct {
 	Remove   bool              `help:"Remove the exception of the subject in --for."`
 	Starts   time.Time         `help:"When the limit starts to apply (RFC 3339)." placeholder:"TIME"`
 	Ends     time.Time         `help:"When the limit or, with --for, the exception stops applying (RFC 3339)." placeholder:"TIME"`
-	AlertAt  []uint32          `help:"Publish an event when a subject reaches these percentages of its maximum, once per period." placeholder:"PERCENT" range:"1 to 100" xor:"alerts"`
+	AlertAt  []uint32          `help:"Publish an event when a subject reaches these percentages of its maximum, once per period." placeholder:"PERCENT" range:"1 to 100" xor:"alerts" percent:""`
 	NoAlerts bool              `help:"Remove the limit's alerts." xor:"alerts"`
 
 	AlertOnSpend *bool `help:"Alert only when a call settles or an order is paid, and not at its hold. Turn it off with --alert-on-spend=false." placeholder:"false"`

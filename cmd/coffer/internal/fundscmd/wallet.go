@@ -42,7 +42,7 @@ type walletCreate struct {
 	OfCustomer  bool          `help:"Take the name for a customer's ID. Unless that customer has a wallet in the currency, create one with a random name."`
 	Overdraft   string        `help:"How far below zero new charges and holds may go, in major units (default: 0)." type:"decimal" placeholder:"10" range:"0 or more"`
 	DebtCap     string        `help:"How far below zero the cost of finished work may go, in major units (default: the overdraft in a currency, and no cap in a custom unit)." type:"decimal" placeholder:"100" range:"0 or more"`
-	OverPercent *int32        `help:"Percent by which a settlement may exceed its hold (default: no bound)." placeholder:"10" range:"0 to 1000"`
+	OverPercent *int32        `help:"Percent by which a settlement may exceed its hold (default: no bound)." placeholder:"10" range:"0 to 1000" percent:""`
 	OverAmount  string        `help:"Amount by which a settlement may exceed its hold, in major units (default: no bound)." type:"decimal" placeholder:"5" range:"0 or more"`
 	LateSettle  string        `help:"How to handle a settlement after the hold expires: reject, reclaim (take the credits again if available) or case (open a case for manual review)." enum:"reject,reclaim,case" default:"reclaim"`
 	Limit       []string      `help:"Limit that applies to the wallet's spending; repeatable (see: coffer limit)." placeholder:"NAME"`

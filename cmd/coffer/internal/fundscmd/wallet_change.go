@@ -130,7 +130,7 @@ type walletUpdate struct {
 	Wallet         string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
 	Overdraft      string `help:"How far below zero new charges and holds may go, in major units." type:"decimal" placeholder:"10" range:"0 or more"`
 	DebtCap        string `help:"How far below zero the cost of finished work may go, in major units." type:"decimal" placeholder:"100" range:"0 or more" xor:"cap"`
-	OverPercent    *int32 `help:"Percent by which a settlement may exceed its hold." placeholder:"10" range:"0 to 1000"`
+	OverPercent    *int32 `help:"Percent by which a settlement may exceed its hold." placeholder:"10" range:"0 to 1000" percent:""`
 	OverAmount     string `help:"Amount by which a settlement may exceed its hold, in major units." type:"decimal" placeholder:"5" range:"0 or more"`
 	LateSettle     string `help:"How to handle a settlement after the hold expires: reject, reclaim or case." enum:",reject,reclaim,case" default:"" placeholder:"POLICY"`
 	limitListFlags `embed:""`

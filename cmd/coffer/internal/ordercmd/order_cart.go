@@ -22,7 +22,7 @@ type cartFlags struct {
 	Currency            string             `help:"Currency of all amounts." placeholder:"BRL" required:""`
 	Item                []string           `help:"A line of goods, with the price of all its units; repeatable." placeholder:"LINE=PRICE[/UNITS]" sep:"none" required:""`
 	Shipping            []string           `help:"A line for shipping; repeatable." placeholder:"LINE=PRICE" sep:"none"`
-	Tax                 map[string]float64 `help:"Tax on top of a line's discounted price; repeatable." placeholder:"LINE=PERCENT" mapsep:"none"`
+	Tax                 map[string]float64 `help:"Tax on top of a line's discounted price; repeatable." placeholder:"LINE=PERCENT" mapsep:"none" percent:""`
 	GiftCardLine        []string           `help:"A line that is a gift card, for which only money can pay; repeatable." placeholder:"LINE" sep:"none"`
 	LineTag             []string           `help:"A tag of a line, such as its category; repeatable." placeholder:"LINE=TAG" sep:"none"`
 	Tag                 []string           `help:"A tag of the cart, such as first-order; repeatable." placeholder:"TAG"`
