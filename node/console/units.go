@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -22,15 +23,20 @@ const sampledUnits = 10
 func (v *visit) unitField(label string) field {
 	f := field{Name: "currency", Label: label, Hint: "Such as USD", Max: 12, isUnit: true}
 
+	var ofOrders, ofWallets []string
+	var reads sync.WaitGroup
+	reads.Go(func() { ofOrders = v.orderUnits() })
+	reads.Go(func() { ofWallets = v.walletUnits() })
 	campaigns := v.campaignsByUnit()
+	reads.Wait()
+
 	for _, unit := range slices.Sorted(maps.Keys(campaigns)) {
 		if campaigns[unit] > campaigns[f.Value] {
 			f.Value = unit
 		}
 	}
 
-	others := slices.Concat(v.orderUnits(), v.walletUnits())
-	others = slices.DeleteFunc(others, func(unit string) bool { return unit == "" })
+	others := slices.DeleteFunc(slices.Concat(ofOrders, ofWallets), func(unit string) bool { return unit == "" })
 	if f.Value == "" && len(others) > 0 {
 		f.Value = others[0]
 	}

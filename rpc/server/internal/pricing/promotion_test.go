@@ -145,7 +145,7 @@ func TestPromotionsDivideTheLines(t *testing.T) {
 			"two codes for different goods",
 			[]promo{{"A", &terms{Percent: 10, Only: only("books")}}, {"B", &terms{Percent: 10, Only: only("shoes")}}, {"C", &terms{Percent: 90, MinimumMinor: 5000}}},
 			"coupon:B 50", "OTHER_COUPON, BELOW_MINIMUM 5000",
-			[]string{"it does not combine with the discount of campaign B", "the goods that it is for cost less than 50.00 USD"},
+			[]string{"it does not combine with the discount of campaign B", "the goods that it is for cost less than 50.00 USD; only 10.00 USD counted"},
 		},
 		{
 			"a code keeps its shipping without its goods",
