@@ -68,6 +68,7 @@ var actions = map[string]action{
 	"freeze":   {cofferv1connect.BudgetServiceCreateBudgetProcedure, (*visit).confirmFreeze, (*visit).freeze, "The campaign is frozen."},
 	"unfreeze": {cofferv1connect.BudgetServiceUnfreezeBudgetProcedure, (*visit).confirmUnfreeze, (*visit).unfreeze, "The campaign is no longer frozen."},
 	"update":   {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmUpdate, (*visit).update, "The changes were saved."},
+	"end":      {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmEnd, (*visit).endNow, "The campaign has ended."},
 	"reshard":  {cofferv1connect.BudgetServiceReshardBudgetProcedure, (*visit).confirmReshard, (*visit).reshard, "The budget was resharded."},
 	"grant":    {cofferv1connect.CreditServiceGrantProcedure, (*visit).confirmGrant, (*visit).grant, "The credits were granted."},
 

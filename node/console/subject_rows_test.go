@@ -101,6 +101,7 @@ var formRows = map[string]formRow{
 	"freeze":          {given: aCampaign, meanwhile: freezeIt, untouched: confirms},
 	"unfreeze":        {given: then(aCampaign, freezeIt), meanwhile: closeIt, untouched: confirms},
 	"update":          {given: aCampaign, values: "name=Mine", meanwhile: "update?id=$id spent=50"},
+	"end":             {given: aCampaign, meanwhile: freezeIt, untouched: confirms},
 	"reshard":         {given: aCampaign, values: "buckets=3", meanwhile: "reshard?id=$id buckets=4"},
 	"change-discount": {given: aCampaign, values: "minimum=50", meanwhile: "change-discount?id=$id percent=5"},
 	"attach-limit":    {given: limits, values: "limit=$id", meanwhile: "attach-limit?id=$id limit=$id-2"},

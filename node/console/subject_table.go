@@ -9,6 +9,7 @@ var subjectReaders = map[string]func(*visit) (subject, error){
 	"freeze":          (*visit).stateSubject,
 	"unfreeze":        (*visit).stateSubject,
 	"update":          (*visit).settingsSubject,
+	"end":             (*visit).endSubject,
 	"reshard":         (*visit).bucketsSubject,
 	"change-discount": (*visit).discountSubject,
 	"attach-limit":    (*visit).attachedLimitsSubject,
