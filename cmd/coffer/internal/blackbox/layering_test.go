@@ -175,7 +175,7 @@ rpc/server/internal/activity: ledger ledger/report ledger/store ledger/store/rep
 rpc/server/internal/apikeys: ledger ledger/kv ledger/store/db ledger/store/schema rpc/server/access
 rpc/server/internal/exports: ledger ledger/coupon ledger/kv ledger/report ledger/store/... proto/gen rpc/discount rpc/files/tabular rpc/server/convert rpc/server/internal/activity rpc/server/internal/apikeys rpc/server/internal/availability
 rpc/server/internal/fastjson: rpc/server/internal/structs
-rpc/server/internal/availability: ledger ledger/coupon ledger/money ledger/store ledger/store/coupons proto/gen rpc/discount
+rpc/server/internal/availability: ledger ledger/coupon ledger/money ledger/store ledger/store/coupons ledger/store/db proto/gen rpc/discount
 rpc/server/internal/memory: ledger ledger/coupon ledger/store ledger/store/views rpc/discount rpc/server/internal/pricing
 rpc/server/internal/pricing: ledger ledger/coupon ledger/money proto/gen rpc/discount
 rpc/server/internal/procedures: proto/gen rpc/server/access
