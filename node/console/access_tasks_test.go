@@ -85,7 +85,7 @@ func TestTasksOfSupport(t *testing.T) {
 	b.perform("order?id=j-2", "release-job")
 
 	o.must(o.client(o.at, "operator").HoldOrder(t.Context(), cartOf("cart")))
-	b.perform("order?id=cart", "release-order")
+	b.perform("order?id=cart", "release-order").omits(t, "<dt>Due")
 
 	card := "code?id=" + o.cardID
 	o.wantHidden("a paused card", b.perform(card, "pause-code").body, cardCode, "Resume…")

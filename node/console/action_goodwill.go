@@ -83,6 +83,25 @@ func (v *visit) assignedWallets(customer string) (names []string, _ error) {
 	return names, ignoreFailedLookup(err)
 }
 
+// walletsOfCustomer returns the wallets that checkout spends for a customer.
+func (v *visit) walletsOfCustomer(customer string) ([]*cofferv1.Wallet, error) {
+	if customer == "" { // that would list all wallets
+		return nil, nil
+	}
+
+	assigned, err := v.credits.ListWallets(v.ctx, &cofferv1.ListWalletsRequest{Customer: customer})
+	if err := ignoreFailedLookup(err); err != nil {
+		return nil, err
+	}
+
+	wallets := assigned.GetWallets()
+	first, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: customer, OfCustomer: true})
+	if first.GetWallet().GetWallet() == customer {
+		wallets = append(wallets, first.GetWallet())
+	}
+	return wallets, ignoreFailedLookup(err)
+}
+
 // naming returns how a new goodwill wallet is named. A shop that began with an earlier release may charge it by the
 // customer's ID, so that stays its default.
 func (v *visit) naming() (string, error) {

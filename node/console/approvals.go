@@ -60,6 +60,14 @@ type approvalData struct {
 	Offers []labeledText
 }
 
+// Verb says what a person did. The API calls a withdrawal a rejection by the requester.
+func (d *approvalData) Verb(e *cofferv1.ApprovalEvent) string {
+	if e.GetAct() == cofferv1.ApprovalAct_APPROVAL_ACT_REJECTED && slices.Contains(d.GetProposers(), e.GetPerson()) {
+		return "Withdrawn"
+	}
+	return capitalize(enumLabel(e.GetAct()))
+}
+
 func (v *visit) loadApproval() (*cofferv1.Approval, error) {
 	res, err := v.approvals.GetApproval(v.ctx, &cofferv1.GetApprovalRequest{ApprovalId: v.arg("id")})
 	return res.GetApproval(), err
@@ -217,6 +225,7 @@ func (v *visit) isUser(name string) bool {
 func (v *visit) confirmWithdraw() (*confirmation, error) {
 	form, _, err := v.approvalForm("Withdraw")
 	if err == nil {
+		form.Button = "Withdraw request"
 		form.Text += " Once it is withdrawn, you can ask for the same again."
 		form.Fields = append(form.Fields, reasonField(v, "Saved with the request"))
 	}

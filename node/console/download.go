@@ -201,6 +201,8 @@ func (v *visit) fileName(list string) string {
 		parts = []string{"campaigns", v.arg("name")}
 	case "totals":
 		parts = []string{"totals", v.Label(v.arg("id")), "by", v.argOr("total_by", ledger.ModelAttribute)}
+	case "codes":
+		parts = append(parts, v.arg("budget"))
 	case "batch":
 		parts = []string{"codes", v.arg("id"), batchName(v.arg("batch"))}
 	case "payments":

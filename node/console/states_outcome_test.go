@@ -188,6 +188,20 @@ func TestClosingACaseEndsItsRequest(t *testing.T) {
 	b.open("cases?order=priced").omits(t, "case?id=APPROVAL_ASKED")
 }
 
+func TestClosingACaseNoticesANewRequest(t *testing.T) {
+	t.Parallel()
+	s, _ := openTill(t)
+	s.key(s.at, &cofferv1.CreateKeyRequest{Name: "finance", Roles: []string{"finance"}})
+	s.holdPriced(1, 8000)
+	repair := s.comparePriced(cofferv1.OrderState_ORDER_STATE_PAID, 3000)
+
+	operator, finance := s.as(t, "operator"), s.as(t, "finance")
+	form := operator.open(strings.Replace(repair, "repair-case", "close-case", 1))
+	finance.fill(finance.preview(finance.open(repair), "revision", "1"))
+
+	operator.fill(form, "reason", "a test order").has(t, "out of date", "also ends the request to repair it")
+}
+
 func TestRequestForFundsShowsItsCampaign(t *testing.T) {
 	t.Parallel()
 	o := newTimedOffice(t)

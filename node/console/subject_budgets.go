@@ -50,6 +50,31 @@ func (v *visit) fundsSubject() (subject, error) {
 	return s, err
 }
 
+// goodwillSubject notices a colleague who has just given credit, as when both answer the same complaint.
+func (v *visit) goodwillSubject() (subject, error) {
+	customer := v.arg("id")
+	if strings.Contains(customer, "@") {
+		found, _ := v.recipient(customer) // the form reports a failure
+		customer = cmp.Or(found, customer)
+	}
+
+	wallets, err := v.walletsOfCustomer(customer)
+	if err != nil {
+		return subject{}, err
+	}
+
+	var totals []string
+	for _, w := range wallets {
+		if w.GetGrantedMinor() > 0 {
+			totals = append(totals, money.Text(w.GetGrantedMinor(), w.GetCurrency()))
+		}
+	}
+
+	s := subject{noun: "customer's credit", facts: []fact{{"The total that they have received", cmp.Or(strings.Join(totals, " and "), "0")}}}
+	s.repeated, err = v.wasSent()
+	return s, err
+}
+
 func (v *visit) settingsSubject() (subject, error) {
 	s, b, err := v.budgetSubject()
 	if err != nil {

@@ -27,9 +27,20 @@ func (v *visit) isOwnReason(text string) bool {
 
 func (v *visit) caseSubject() (subject, error) {
 	res, err := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: v.arg("id")})
-	c := res.GetCase()
+	return v.subjectToSettle(res.GetCase()), err
+}
+
+func (v *visit) subjectToSettle(c *cofferv1.Case) subject {
 	s := caseSubjectOf(c)
 	s.repeated = c.GetCloseTime() != nil && v.isOwnReason(c.GetResolution())
+	return s
+}
+
+// closingSubject also notices a colleague's request to repair the case, which closing it would end.
+func (v *visit) closingSubject() (subject, error) {
+	res, err := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: v.arg("id")})
+	s := v.subjectToSettle(res.GetCase())
+	s.facts = append(s.facts, opaque(res.GetApprovalId()))
 	return s, err
 }
 

@@ -21,7 +21,6 @@ const (
 	apiChecks  = "it applies in one state only, which the API checks"
 	checksEach = "it lists its cases with their digests, and reports on each"
 	sameAnyway = "it has the same result whatever has happened since"
-	addsCredit = "it adds credit to whichever wallet the customer has by then"
 )
 
 // Why an untouched form acts.
@@ -93,7 +92,6 @@ var formRows = map[string]formRow{
 	"create-limit":    {noSubject: creates, query: "edit=1"},
 	"create-key":      {noSubject: creates, query: "id="},
 	"sell-card":       {noSubject: creates},
-	"goodwill":        {noSubject: addsCredit},
 
 	"fund":            {given: aCampaign, values: "amount=5", meanwhile: "fund?id=$id amount=5"},
 	"defund":          {given: aCampaign, values: "amount=5", meanwhile: "defund?id=$id amount=5"},
@@ -111,7 +109,8 @@ var formRows = map[string]formRow{
 	"add-codes":  {given: aCampaign, values: "code=MINE", meanwhile: "change-discount?id=$id percent=90"},
 	"issue-code": {given: aCampaign, query: "id=$id&customer=c", meanwhile: "change-discount?id=$id percent=90", untouched: proposes},
 
-	"grant":           {given: aWallet, values: "amount=5", meanwhile: freezeIt},
+	"grant":           {given: aWallet, values: "amount=5", meanwhile: "grant?id=$id amount=5"},
+	"goodwill":        {given: anOrder, query: "id=c-$id", values: "amount=5", meanwhile: "goodwill?id=c-$id amount=5"},
 	"freeze-wallet":   {given: aWallet, meanwhile: freezeIt, untouched: confirms},
 	"unfreeze-wallet": {given: then(aWallet, freezeIt), meanwhile: "unfreeze-wallet?id=$id", untouched: confirms},
 	"merge-wallet":    {given: twoWallets, values: "into=$id-2", meanwhile: freezeIt},

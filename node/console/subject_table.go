@@ -17,7 +17,8 @@ var subjectReaders = map[string]func(*visit) (subject, error){
 	"add-codes":       (*visit).newCodesSubject,
 	"issue-code":      (*visit).newCodesSubject,
 
-	"grant":           (*visit).stateSubject,
+	"goodwill":        (*visit).goodwillSubject,
+	"grant":           (*visit).fundsSubject,
 	"freeze-wallet":   (*visit).stateSubject,
 	"unfreeze-wallet": (*visit).stateSubject,
 	"merge-wallet":    (*visit).stateSubject,
@@ -61,7 +62,7 @@ var subjectReaders = map[string]func(*visit) (subject, error){
 	"release-job": (*visit).reservationSubject,
 
 	"repair-case":       (*visit).repairSubject,
-	"close-case":        (*visit).caseSubject,
+	"close-case":        (*visit).closingSubject,
 	"write-off":         (*visit).caseSubject,
 	"accept-difference": (*visit).caseSubject,
 	"settle-payment":    (*visit).paymentSubject,

@@ -347,5 +347,5 @@ func TestRequesterWithdrawsAnOpenRequest(t *testing.T) {
 
 	path := "approval?" + request.url.RawQuery
 	s.as(t, "approver").open(path).omits(t, "Withdraw…")
-	b.perform(path, "withdraw").has(t, "You withdrew the request")
+	b.perform(path, "withdraw").has(t, "You withdrew the request", "Withdrawn by operator")
 }
