@@ -200,7 +200,7 @@ func TestCampaignFileWithMistakes(t *testing.T) {
 		want     string
 	}{
 		{"starts:", "start:", exitUsage, `line 8: the key "start" is unknown`},
-		{"except:", "exept:", exitUsage, `line 11: the key "exept" is unknown`},
+		{"except:", "exceppt:", exitUsage, `line 11: the key "exceppt" is unknown`},
 		{"  except:", "except:", exitUsage, `"except" belongs below "discount:"`},
 		{"T00:00:00-05:00", "", exitUsage, `campaign FRIDAY: starts is`},
 		{"-05:00", "", exitUsage, `starts is "2040-11-23T00:00:00" (allowed: RFC 3339`},
