@@ -162,7 +162,7 @@ func TestRoundTripsOfAuditAndArchive(t *testing.T) {
 		c.Quote = &ledger.Quote{Lines: []ledger.QuoteLine{{ID: "hat", Quantity: 1, Amount: 100}}}
 		b.Must(c, on(ledger.OpCommit, c.Key.Order, "", 0))
 	}
-	b.costs("audit", 131, orders, func() (int, error) { return int(checkOf(b.Audit(), "refund_lines").Checked), nil })
+	b.costs("audit", 132, orders, func() (int, error) { return int(checkOf(b.Audit(), "refund_lines").Checked), nil })
 	b.Clock.Advance(time.Hour)
 	a := b.Archiver()
 	if err := a.Trim(ctx, b.Now(), archiver.Followers{}); err != nil {

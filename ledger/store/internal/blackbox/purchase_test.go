@@ -65,6 +65,8 @@ func (s subscriber) syncRoughly(rng *rand.Rand, r purchase.Report) {
 	}
 
 	defer s.OnCommit(nil)
+
+	var err error
 	for range 200 {
 		ctx, kill := context.WithCancel(s.t.Context())
 		s.OnCommit(func() embedded.Fault {
@@ -72,14 +74,14 @@ func (s subscriber) syncRoughly(rng *rand.Rand, r purchase.Report) {
 			return embedded.Fault{Kind: embedded.FaultUnknownLanded}
 		})
 
-		_, err := s.SyncPayment(ctx, s.own(r))
+		_, err = s.SyncPayment(ctx, s.own(r))
 		kill()
 		s.books() // they hold between any two steps
 		if err == nil {
 			return
 		}
 	}
-	s.t.Errorf("%+v does not come to an end", r)
+	s.t.Errorf("%+v does not come to an end in %s: %s", r, s.name, storetest.Causes(err))
 }
 
 func (s subscriber) spend(amount int64) {
