@@ -112,15 +112,16 @@ func TestDryRunDoesNothing(t *testing.T) {
 		tried[elsewhere] = true
 	}
 	imported := func() string {
-		return s.cli(t, "code", "export", "SPRING") + s.cli(t, "wallet", "list", "--json")
+		return s.cli(t, "code", "export", "SPRING") + s.cli(t, "wallet", "list", "--json") + s.cli(t, "campaign", "list", "--json")
 	}
 	beforeImports := imported()
 	for path, args := range map[string][]string{
-		"code import":   {"code", "import", "SPRING", csvFile(t, "code\nLIST-1\n")},
-		"code issue":    {"code", "issue", "SPRING", csvFile(t, "customer\nann\n")},
-		"wallet import": {"wallet", "import", csvFile(t, "wallet,balance,currency\nann,5.00,BRL\n")},
-		"usage import":  {"usage", "import", csvFile(t, "order_id,code,customer,date\nold,HELLO,ann,2020-01-02\n")},
-		"coffer import": {"import", csvFile(t, "order_id,benefit_key,amount,currency\nnew,b,1.00,BRL\n"), "--budget", "SPRING"},
+		"campaign apply": {"campaign", "apply", editedFriday(t)},
+		"code import":    {"code", "import", "SPRING", csvFile(t, "code\nLIST-1\n")},
+		"code issue":     {"code", "issue", "SPRING", csvFile(t, "customer\nann\n")},
+		"wallet import":  {"wallet", "import", csvFile(t, "wallet,balance,currency\nann,5.00,BRL\n")},
+		"usage import":   {"usage", "import", csvFile(t, "order_id,code,customer,date\nold,HELLO,ann,2020-01-02\n")},
+		"coffer import":  {"import", csvFile(t, "order_id,benefit_key,amount,currency\nnew,b,1.00,BRL\n"), "--budget", "SPRING"},
 	} {
 		tried[path] = true
 		s.cli(t, append(args, "--dry-run")...)

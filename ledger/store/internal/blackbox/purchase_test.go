@@ -69,9 +69,15 @@ func (s subscriber) syncRoughly(rng *rand.Rand, r purchase.Report) {
 	var err error
 	for range 200 {
 		ctx, kill := context.WithCancel(s.t.Context())
+
+		// One step lands, and the kill comes with the next. An earlier kill would leave that step in the engine's queue.
+		var hasLanded atomic.Bool
 		s.OnCommit(func() embedded.Fault {
+			if !hasLanded.Swap(true) {
+				return embedded.Fault{Kind: embedded.FaultUnknownLanded}
+			}
 			kill()
-			return embedded.Fault{Kind: embedded.FaultUnknownLanded}
+			return embedded.Fault{Kind: embedded.FaultUnknownLost}
 		})
 
 		_, err = s.SyncPayment(ctx, s.own(r))
