@@ -46,13 +46,13 @@ func walletPageCosts(t *testing.T, others int) map[string]pageCost {
 
 	pages := map[string]string{
 		"wallet?id=w": "Take back…", "undo-void?id=w": "Taken back as a whole", "customer": "T-1",
-		"download?list=totals&id=w&total_by=model": "attribute",
+		"download?list=totals&id=w&total_by=model": "attribute", "customer?id=c-1": "Can spend", "orders": "Placed",
 
 		"": "SPRING", "budgets": "SPRING", "budget?id=SPRING": "SAVE20", "codes?id=SPRING": "SAVE20", "download?list=budgets": "SPRING",
 		"cards": "…K7PA", "wallet?id=" + card: "Spendable", "code?id=" + code: "…K7PA",
 	}
-	if others >= 1000 { // fewer do not fill what the list reads ahead
-		pages["wallets"] = "…K7PA"
+	if others >= 1000 { // fewer do not fill what a list reads ahead
+		pages["wallets"], pages["goodwill?id=c-1"] = "…K7PA", "In use:"
 	}
 
 	costs := map[string]pageCost{}

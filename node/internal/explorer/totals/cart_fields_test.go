@@ -19,8 +19,8 @@ const (
 	shopperAddress, shopperTracedBy = "203.0.113.17", "trace-1"
 )
 
-// onlyForViews is the field that HoldCart refuses.
-const onlyForViews = "coffer.v1.HoldCartRequest.each_line"
+// onlyForViews lists the fields that HoldCart refuses.
+var onlyForViews = []protoreflect.FullName{"coffer.v1.HoldCartRequest.each_line", "coffer.v1.HoldCartRequest.what_if"}
 
 // A new field needs a visit that sets it, and a rule in cartModel.price or compareTraces.
 func TestCartScenariosSendEveryField(t *testing.T) {
@@ -35,7 +35,7 @@ func TestCartScenariosSendEveryField(t *testing.T) {
 	}
 
 	for _, name := range unsetFields(requests) {
-		if name != onlyForViews {
+		if !slices.Contains(onlyForViews, name) {
 			t.Errorf("no scenario sends %s", name)
 		}
 	}
