@@ -46,7 +46,7 @@ func walletPageCosts(t *testing.T, others int) map[string]pageCost {
 
 	pages := map[string]string{
 		"wallet?id=w": "Take back…", "undo-void?id=w": "Taken back as a whole", "customer": "T-1",
-		"download?list=totals&id=w&total_by=model": "attribute", "customer?id=c-1": "Can spend", "orders": "Placed",
+		"download?list=totals&id=w&total_by=model": "attribute", "customer?id=c-1": "Can spend", "orders": "by campaign or wallet",
 
 		"": "SPRING", "budgets": "SPRING", "budget?id=SPRING": "SAVE20", "codes?id=SPRING": "SAVE20", "download?list=budgets": "SPRING",
 		"cards": "…K7PA", "wallet?id=" + card: "Spendable", "code?id=" + code: "…K7PA",
