@@ -70,7 +70,7 @@ func (d *customerData) Emails() (emails []string) {
 // OpenCoupons returns the personal codes that a cart could use now. Gift cards are among the wallets.
 func (d *customerData) OpenCoupons() []*cofferv1.Coupon {
 	return slices.DeleteFunc(slices.Clone(d.Coupons), func(c *cofferv1.Coupon) bool {
-		return c.GetAvailability() != cofferv1.Availability_AVAILABILITY_OPEN || c.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD
+		return c.GetAvailability() != cofferv1.Availability_AVAILABILITY_ACTIVE || c.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD
 	})
 }
 

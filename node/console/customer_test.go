@@ -203,3 +203,18 @@ func TestWalletNamesItsCustomer(t *testing.T) {
 	b.open("wallet?id=c-55").has(t, "customer?id=c-55")
 	b.open("wallet?id=card-1").omits(t, "customer?id=")
 }
+
+func TestCustomerCanSpendAPersonalCode(t *testing.T) {
+	d := newDesk(t)
+	d.addCampaign("A", "")
+	d.must(d.api.CreateCode(t.Context(), &cofferv1.CreateCodeRequest{
+		Budget: "A", Code: "SORRY-3C5V-8W2Z", Kind: cofferv1.CodeKind_CODE_KIND_UNIQUE, Customer: "ann",
+	}))
+	canSpend := func() *page { return d.b.open("customer?id=ann").part("<h2>Can spend", "</ul>") }
+
+	canSpend().has(t, "8W2Z")
+	canSpend().omits(t, "No credit")
+
+	d.must(d.api.CloseBudget(t.Context(), &cofferv1.CloseBudgetRequest{Budget: "A", IdempotencyKey: "close"}))
+	canSpend().has(t, "No credit, gift card or personal code")
+}
