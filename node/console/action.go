@@ -289,7 +289,9 @@ func (f frame) HiddenFields() (out []field) {
 	form, _ := f.Data.(*confirmation)
 	for name, values := range f.r.Form {
 		sameName := func(other field) bool { return other.Name == name }
-		if name != "form" && name != "done" && name != "edit" && name != fingerprintField && !slices.ContainsFunc(form.Fields, sameName) {
+		isOfThisRequest := slices.Contains([]string{"form", "done", "edit", fingerprintField}, name)
+
+		if !isOfThisRequest && !slices.ContainsFunc(form.Fields, sameName) {
 			out = append(out, field{Name: name, Value: values[0]})
 		}
 	}

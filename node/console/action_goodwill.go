@@ -70,31 +70,32 @@ func (v *visit) warnOfUnknownCustomer(form *confirmation) error {
 	return nil
 }
 
-// assignedWallets returns the random names of a customer's wallets.
-func (v *visit) assignedWallets(customer string) (names []string, _ error) {
+// listAssigned returns those wallets of a customer that have random names.
+func (v *visit) listAssigned(customer string) ([]*cofferv1.Wallet, error) {
 	if customer == "" { // that would list all wallets
 		return nil, nil
 	}
 
 	res, err := v.credits.ListWallets(v.ctx, &cofferv1.ListWalletsRequest{Customer: customer})
-	for _, w := range res.GetWallets() {
+	return res.GetWallets(), ignoreFailedLookup(err)
+}
+
+// assignedWallets returns the random names of a customer's wallets.
+func (v *visit) assignedWallets(customer string) (names []string, _ error) {
+	wallets, err := v.listAssigned(customer)
+	for _, w := range wallets {
 		names = append(names, w.GetWallet())
 	}
-	return names, ignoreFailedLookup(err)
+	return names, err
 }
 
 // walletsOfCustomer returns the wallets that checkout spends for a customer.
 func (v *visit) walletsOfCustomer(customer string) ([]*cofferv1.Wallet, error) {
-	if customer == "" { // that would list all wallets
-		return nil, nil
-	}
-
-	assigned, err := v.credits.ListWallets(v.ctx, &cofferv1.ListWalletsRequest{Customer: customer})
-	if err := ignoreFailedLookup(err); err != nil {
+	wallets, err := v.listAssigned(customer)
+	if err != nil || customer == "" {
 		return nil, err
 	}
 
-	wallets := assigned.GetWallets()
 	first, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: customer, OfCustomer: true})
 	if first.GetWallet().GetWallet() == customer {
 		wallets = append(wallets, first.GetWallet())

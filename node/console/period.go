@@ -2,6 +2,7 @@ package console
 
 import (
 	"net/url"
+	"slices"
 	"time"
 )
 
@@ -47,7 +48,8 @@ func (v *visit) presetLinks(presets []preset) (links []link) {
 	for _, p := range presets {
 		q := url.Values{}
 		for name, values := range v.r.URL.Query() {
-			if name != "done" && name != "unconfirmed" && name != "page" && name != "from" && name != "to" && values[0] != "" {
+			isOtherFilter := !slices.Contains([]string{"done", "unconfirmed", "page", "from", "to"}, name)
+			if isOtherFilter && values[0] != "" {
 				q[name] = values[:1]
 			}
 		}
