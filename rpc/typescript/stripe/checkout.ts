@@ -25,7 +25,8 @@
  * failed refund is owed again, and goes to `review`. Give store credit or finish an exchange before payOut, which calls
  * `review` if the order is disputed, overpaid or not captured, or if Stripe refuses the refund, as it does for a Boleto.
  * Stripe may repeat an error for 24 hours. A lost dispute is a reversal that keeps gift cards spent. payOut also calls
- * `review` if a refund was undone in Coffer, but not at Stripe.
+ * `review` if a refund was undone in Coffer, but not at Stripe. If Stripe refuses a refund, the order still owes the
+ * money: send it by bank transfer, and report the payout under the transfer's ID.
  *
  * Gift cards that you sell: mark their lines as `giftCard`. When the order ships, call sellGiftCard with its `orderId`, so
  * that a lost dispute freezes the card.

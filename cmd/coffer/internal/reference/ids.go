@@ -7,7 +7,7 @@ func writeOwnIDs(p *page) {
 
 	p.table("Field", "Form", "Marks")
 	p.row("Payment or operation ID", "`revision 2`, also followed by `quote`, `#3`, `refund 1` or `undo 1`", "A commit without a payment ID")
-	p.row("", "`fact:SOURCE/EVENT`, or `fact:` and 64 hex digits", "A commit or refund that a [fact](../recipes/facts.md) has caused")
+	p.row("", "`fact:SOURCE/EVENT`, or `fact:` and 64 hex digits", "A commit or refund that a [fact](commands.md#coffer-fact-submit) has caused")
 	p.row("", "`case:` and a case's ID", "A repair")
 	p.row("", "`$revoked`", "The release of a hold whose gift card was revoked")
 	p.row("", "`$withdrawn`", "A release after the hold had ended")
