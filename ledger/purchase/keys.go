@@ -31,7 +31,7 @@ func (p *Purchase) CorrectionKey() string {
 	return "reversal/" + digest(quoted(p.Name), strconv.FormatUint(p.Corrections, 10))
 }
 
-// ClientKeys returns the key under which a client of release 0.10.0 would have corrected the grant for each reversal.
+// ClientKeys returns the key under which the correction for each reversal is stored, if it is from release 0.10.0.
 func (r *Report) ClientKeys() []string {
 	keys := make([]string, len(r.Reversals))
 	uses := map[string]int{}
@@ -55,7 +55,7 @@ func digest(values ...string) string {
 	return uuid.NewSHA1(uuid.NameSpaceOID, []byte("["+strings.Join(values, ", ")+"]")).String()
 }
 
-// quoted returns a JSON string in ASCII, as Python writes it.
+// quoted returns a JSON string in ASCII, as Python writes it. Stored keys are derived from that form.
 func quoted(text string) string {
 	const special, escaped = "\"\\\b\f\n\r\t", `"\bfnrt`
 

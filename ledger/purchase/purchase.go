@@ -80,7 +80,7 @@ func NameTaken(name string) *ledger.Rejection {
 	}
 }
 
-// adopt takes a grant that does not name its payment as it is: that of a pack, or of an older client, also for a whole year.
+// adopt takes a stored grant that does not name its payment as it is: a pack's, or one of release 0.10.0, also for a whole year.
 func (p *Purchase) adopt(reported Terms, grant *ledger.BudgetReceipt) {
 	if p.Credits == 0 {
 		p.Terms = reported
