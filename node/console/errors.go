@@ -45,6 +45,7 @@ var errorWording = map[string]userError{
 	"INSUFFICIENT_BUDGET":      {Title: "Not enough funds"},
 	"BUDGET_NOT_FOUND":         {Title: "Campaign or wallet not found", Next: "IDs are case-sensitive."},
 	"LIMIT_NOT_FOUND":          {Title: "Limit not found", Next: "IDs are case-sensitive."},
+	"RESERVATION_NOT_FOUND":    {Title: "Order or charge not found", Next: "IDs are case-sensitive."},
 	"BUDGET_KIND":              {Title: "Wrong campaign or wallet"},
 	"CURRENCY_MISMATCH":        {Title: "Wrong currency"},
 	"REFUND_EXCEEDS_COMMITTED": {Title: "Refund too large"},

@@ -112,6 +112,11 @@ func historyRows(changes []*cofferv1.BudgetChange, currency string) []historyRow
 	for i, c := range changes {
 		out[i].BudgetChange = c
 		for _, f := range c.GetFields() {
+			// The row names the action instead. An unfrozen campaign is stored as open, although it may have ended.
+			if f.GetField() == "state" {
+				continue
+			}
+
 			name := strings.TrimPrefix(f.GetField(), "policy.")
 			withoutUnit := strings.TrimSuffix(strings.TrimSuffix(name, "_ms"), "_minor")
 			out[i].Fields = append(out[i].Fields, change{
@@ -132,8 +137,6 @@ func formatSetting(name, value, currency string) string {
 		return storedOfferText(value, currency)
 	case name == storedAutomatic:
 		return map[string]string{"true": "yes", "false": "no"}[value]
-	case name == "state":
-		return lowerWords(value)
 	case name == "late_commit":
 		return cmp.Or(lateCommitLabels[cofferv1.LateCommit_value["LATE_COMMIT_"+value]], value)
 	case name == "limits":

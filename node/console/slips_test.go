@@ -218,3 +218,23 @@ func TestFirstCampaignHasTheSameButtons(t *testing.T) {
 	t.Parallel()
 	newDesk(t).b.open("budgets").has(t, "No campaigns yet", "New campaign…", "Try a cart")
 }
+
+func TestUnknownOrderIsCalledAnOrder(t *testing.T) {
+	t.Parallel()
+	p := newDesk(t).b.open("order?id=none")
+	p.has(t, "<h1>Order or charge not found")
+	p.omits(t, "Reservation")
+}
+
+func TestHistoryDoesNotCallAnEndedCampaignOpen(t *testing.T) {
+	t.Parallel()
+	s, _ := openTill(t)
+	b := s.as(t, "operator")
+	for _, action := range []string{"freeze", "end", "unfreeze"} {
+		b.fill(b.open(action+"?id=AUTUMN"), "reason", "asked for")
+	}
+
+	p := b.open("budget?id=AUTUMN")
+	p.has(t, `<td class="wide">unfreeze<`)
+	p.omits(t, "→ open")
+}
