@@ -200,17 +200,32 @@ func (b *Budget) checkOpen(now time.Time) *Rejection {
 	return nil
 }
 
+// checkVersion rejects an update whose sender has seen another version of b.
+func (b *Budget) checkVersion(c *Command) *Rejection {
+	outdated := func(field string, seen uint64) *Rejection {
+		return &Rejection{
+			Code: BudgetChanged, Field: field, Value: itoa(int64(seen)), Limit: itoa(int64(b.Version)), State: b.State.String(),
+			Message: "is not the current version of " + b.label(),
+		}
+	}
+
+	switch {
+	case c.Version != 0 && c.Version != b.Version:
+		return outdated("version", c.Version)
+	case c.ExpectedVersion != nil && *c.ExpectedVersion != b.Version:
+		return outdated("expected_version", *c.ExpectedVersion)
+	}
+	return nil
+}
+
 // update applies the fields that c.Changes selects.
 func update(v *BudgetView, c *Command) BudgetDecision {
 	b := *v.Budget
 	if b.State == BudgetClosed {
 		return illegalBudgetState(v.Budget, c, "OPEN or FROZEN")
 	}
-	if c.Version != 0 && c.Version != b.Version {
-		return BudgetDecision{Rejection: &Rejection{
-			Code: BudgetChanged, Field: "version", Value: itoa(int64(c.Version)), Limit: itoa(int64(b.Version)), State: b.State.String(),
-			Message: "is not the current version of " + b.label(),
-		}}
+	if r := b.checkVersion(c); r != nil {
+		return BudgetDecision{Rejection: r}
 	}
 	requested := c.asBudget()
 	for i := range budgetFields {

@@ -180,6 +180,9 @@ type Command struct {
 	// expects, or 0 for any.
 	Changes Changes
 	Version uint64
+	// ExpectedVersion, unless nil, is the version that a wallet must have when its Update first arrives. Unlike Version, it
+	// can name that of a new wallet, which is 0. It is not stored.
+	ExpectedVersion *uint64
 	// Order is set for a command on a whole order, and Step for each of its per-benefit steps.
 	Order *OrderCommand
 	Step  *Step

@@ -68,6 +68,8 @@ type OrderCommand struct {
 	CollectBy time.Time
 	// ExpectedOwed, unless nil, is what the order must owe when a RefundOrder first arrives. It is not stored.
 	ExpectedOwed *int64
+	// ExpectedDue is likewise what must be due when the payment of a CommitOrder first arrives.
+	ExpectedDue *int64
 
 	// The remaining fields are internal, and are not part of the request.
 

@@ -181,6 +181,18 @@ func (r *RefundRequest) checkProvisional() *Rejection {
 	return Invalid("provisional", "true", "false", "requires a return or goodwill without payment_id and payment_amount_minor")
 }
 
+// IsEnteredReturn reports whether c is a return or goodwill that a person has entered after a look at the order. Before
+// format 11 no return stays provisional, but the console's also states what the order owed.
+func (c *Command) IsEnteredReturn() bool {
+	if c.Op != OpRefundOrder || c.Order == nil || c.Order.Refund == nil {
+		return false
+	}
+
+	r := c.Order.Refund
+	isReturn := r.ReturnsLines() || r.Goodwill > 0
+	return r.Provisional || isReturn && c.Order.ExpectedOwed != nil
+}
+
 func (r *RefundRequest) givesMoneyBack() bool { return r.PaymentAmount != nil && *r.PaymentAmount != 0 }
 
 // validateOrderRefund checks a RefundOrder or its undo.

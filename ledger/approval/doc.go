@@ -8,7 +8,8 @@
 //	                     └── timeout ─────────▶ EXPIRED
 //
 // The command takes effect when the request becomes DONE. If the amount or the subject of an open request changes,
-// its approvals are void. No request may lose another change of the same settings; see overwrite.go.
+// its approvals are void. No request may lose another change of the same settings; see overwrite.go. Nor may two
+// people ask for the same return; see returns.go.
 //
 // A rejected request can be resubmitted immediately with changes, or unchanged once it has expired or its proposer has
 // withdrawn it.

@@ -33,6 +33,8 @@ type Transaction interface {
 	AddBenefits(c *ledger.Command)
 	// Admit returns a rejection if c, which moves the given shares, lacks an approval.
 	Admit(c *ledger.Command, shares []ledger.BenefitAmount) error
+	// CheckEnteredReturn returns a rejection if another refund of the order of c waits for approval.
+	CheckEnteredReturn(c *ledger.Command) error
 	// EndRequest ends the request for the approval of c, if there is one.
 	EndRequest(c *ledger.Command, reason string) error
 }

@@ -156,6 +156,11 @@ func (f refundIntake) recordRefund(c *ledger.Command) error {
 	if rejection := cmp.Or(f.checkOfReservations(&r.Request), f.checkExpectedOwed(c)); rejection != nil {
 		return rejection
 	}
+	if c.IsEnteredReturn() {
+		if err := f.tx.CheckEnteredReturn(c); err != nil {
+			return err
+		}
+	}
 	if r.Request.NeverReceived {
 		return f.undoCollection(c, &r)
 	}

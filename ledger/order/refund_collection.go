@@ -39,6 +39,26 @@ func checkUndoneID(c call) *ledger.Rejection {
 	return ledger.Invalid("payment_id", ledger.Excerpt(c.command.ID), "a new ID", "belongs to a collection that was undone")
 }
 
+// checkExpectedDue rejects a new payment whose sender has seen another amount due. An order has 90 to collect, and two people
+// each enter the same 40 under an ID of their own. Without the check, the shop would collect only 10 of the other 50.
+func checkExpectedDue(c call) *ledger.Rejection {
+	expected := c.command.Order.ExpectedDue
+	if expected == nil {
+		return nil
+	}
+
+	known := c.History.Payment(successMessage(c.History, c.command).ID)
+	isRepeat := known != nil && known.Outcome == revision.Succeeded
+	bill := billOf(c.Order, c.standing())
+	if isRepeat || bill.Due != nil && *bill.Due == *expected {
+		return nil
+	}
+	return &ledger.Rejection{
+		Code: ledger.IllegalState, Field: "expected_due_minor", Value: fmt.Sprint(*expected), Currency: bill.Currency,
+		Message: "is not what is due now", Instead: "read the order again (coffer order get)",
+	}
+}
+
 // checkExpectedOwed rejects a new refund whose sender has seen another debt. An order owes 8, and two people each enter a
 // payout of 4 for the same refund. Without the check, the order would count as settled.
 func (f refundIntake) checkExpectedOwed(c *ledger.Command) *ledger.Rejection {

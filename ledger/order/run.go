@@ -112,7 +112,7 @@ func (c call) execute() (ledger.Result, error) {
 		return c.perform(beginCommitOfReservations)
 	}
 
-	if r := cmp.Or(checkCartCommit(c), checkCollection(c), checkUndoneID(c), checkOmitted(c)); r != nil {
+	if r := cmp.Or(checkCartCommit(c), checkCollection(c), checkUndoneID(c), checkExpectedDue(c), checkOmitted(c)); r != nil {
 		return ledger.Result{}, r
 	}
 	return c.dispatch()

@@ -145,6 +145,11 @@ func (t orderTransaction) Admit(c *ledger.Command, shares []ledger.BenefitAmount
 	return t.review.AdmitRefund(c, o.Benefits, shares, returned)
 }
 
+// CheckEnteredReturn returns a rejection if another refund of the order of c waits for approval.
+func (t orderTransaction) CheckEnteredReturn(c *ledger.Command) error {
+	return t.review.CheckEnteredReturn(c)
+}
+
 // EndRequest ends the request for the approval of c, if there is one.
 func (t orderTransaction) EndRequest(c *ledger.Command, reason string) error {
 	if t.dryRun {

@@ -31,6 +31,8 @@ type CardRequest struct {
 	Text string
 	// Order is the order that has bought the card of a sale, or empty.
 	Order string
+	// ExpectedCode, unless empty, is the ID of the code that a card must have when its replacement first arrives.
+	ExpectedCode string
 }
 
 // SoldWallet returns the wallet that the request's sale creates.
@@ -158,6 +160,10 @@ func (s *Store) ReplaceCard(ctx context.Context, req CardRequest, reason string)
 		case exists:
 			return nil
 		}
+		if err := s.checkExpectedCode(b.tx, &req); err != nil {
+			return err
+		}
+
 		latest := slices.MaxFunc(old, func(a, b coupon.Code) int { return a.Created.Compare(b.Created) })
 		code.Terms, code.Holder, code.Assigned = latest.Terms, latest.Holder, latest.Assigned
 		if latest.HolderIsErased() {
@@ -185,6 +191,23 @@ func (s *Store) ReplaceCard(ctx context.Context, req CardRequest, reason string)
 
 	s.Coupons.Totals.Revoked.Add(revoked)
 	return card, s.endRevokedHolds(ctx, req.Wallet)
+}
+
+// checkExpectedCode rejects the replacement of a code that its sender has not seen. Ana and Ben both replace a lost card.
+// Without the check, Ben would revoke the code that Ana has just given to the customer.
+func (s *Store) checkExpectedCode(r kv.Reader, req *CardRequest) error {
+	if req.ExpectedCode == "" {
+		return nil
+	}
+
+	current, err := s.Coupons.CurrentCard(r, req.Wallet)
+	if err != nil || current.ID == req.ExpectedCode {
+		return err
+	}
+	return &ledger.Rejection{ // without the value, in case it is a code's text
+		Code: ledger.CodeIllegalState, Field: "expected_code_id", Message: "is not the ID of the card's current code",
+		Instead: "read the card again (coffer wallet get)",
+	}
 }
 
 // CheckCardEnd rejects a wallet that is not a gift card, or whose code would stop paying before end. Only codes from

@@ -31,6 +31,8 @@ type OpeningBalance struct {
 	Frozen, Free    bool
 	// A balance that is Disabled or Expired gets no funds.
 	Disabled, Expired bool
+	// OfCard states that a balance without a code is that of its wallet's gift card.
+	OfCard bool
 	// Price is the deferred revenue of Amount. An update without one keeps the price of each credit.
 	Price ledger.Price
 }
@@ -52,7 +54,7 @@ type balanceImport struct {
 	previous *schema.Opening
 	// inferred is set if that record is from before format 5.
 	inferred bool
-	// namesake is nil unless the balance has no code, and was not imported before.
+	// namesake is nil if the balance is that of a card, or is known to replace its own earlier version.
 	namesake *namesake
 }
 
@@ -94,7 +96,10 @@ func (m *importer) planBalance(r kv.Reader, o OpeningBalance, card *coupon.Recor
 		return nil, err
 	}
 
-	if isNewCredit := card == nil && version == 0; isNewCredit {
+	// The earlier version of customer 1001 may be the balance of card 1001. A grant name or a card's derived name leaves no doubt.
+	isUnambiguous := w.Grant != "" || strings.HasPrefix(w.Wallet.Key, cardPrefix)
+	followsItself := version > 0 && isUnambiguous
+	if isCredit := card == nil && !w.OfCard; isCredit && !followsItself {
 		if w.namesake, err = m.readNamesake(r, w.Wallet); err != nil {
 			return nil, err
 		}
@@ -107,12 +112,15 @@ func (m *importer) planBalance(r kv.Reader, o OpeningBalance, card *coupon.Recor
 	return func(out *Imported) error { return m.importBalance(w, out) }, nil
 }
 
+// cardPrefix begins the name that is derived for the wallet of a card.
+const cardPrefix = "card-"
+
 // wallet returns the wallet of a card whose record names none.
 func (c *codeImport) wallet(tenant string) ledger.BudgetID {
 	if c.old != nil && c.old.Kind == coupon.GiftCard {
 		return c.old.Budget
 	}
-	return ledger.BudgetID{Tenant: tenant, Key: "card-" + strings.Split(c.id, "_")[1]}
+	return ledger.BudgetID{Tenant: tenant, Key: cardPrefix + strings.Split(c.id, "_")[1]}
 }
 
 // readLastVersion sets w.last and returns its version, or 0. Each round trip reads eight times as many receipts as the
@@ -342,9 +350,9 @@ func (m *importer) checkWallet(w *balanceImport, wallet *ledger.Budget) error {
 			Code: ledger.BudgetClosedCode, Field: "wallet", Value: name, Message: "is closed",
 			Instead: "remove the record; if the wallet was merged, void or grant the difference in its successor",
 		}
-	case joinsCard: // whoever has the card's code could spend the customer's credit
+	case joinsCard: // whoever has the card's code could spend the customer's credit, and a card of 50 could shrink to it
 		return &ledger.Rejection{
-			Code: ledger.BudgetKindMismatch, Field: "wallet", Value: name, Message: "is a gift card",
+			Code: ledger.BudgetKindMismatch, Field: "wallet", Value: name, Message: "is a gift card, and this record has no code",
 			Instead: "give store credit another wallet name; if the balance belongs to the card, add its code to the record",
 		}
 	case m.req.Update:

@@ -277,7 +277,13 @@ func (v *visit) perform(a action) (to string, err error) {
 	if err := v.checkSubject(); err != nil {
 		return "", err
 	}
-	return a.submit(v)
+
+	// A colleague's form has passed the same check at the same instant, and has reached the API first.
+	to, err = a.submit(v)
+	if strings.HasPrefix(detailOf(err).GetField(), "expected_") {
+		return "", errSubjectChanged
+	}
+	return to, err
 }
 
 func (v *visit) renderConfirmation(form *confirmation, status int) {

@@ -141,11 +141,20 @@ func (v *visit) takeCode() string {
 	return v.arg("code")
 }
 
+// codeToReplace returns the ID of the code that the user wants to replace. Links name it, because the browser's Back button
+// loads the form anew, which would then be about the new code.
+func (v *visit) codeToReplace() string { return v.argOr("replaces", v.subject.card.GetCodeId()) }
+
 func (v *visit) confirmReplaceCard() (*confirmation, error) {
 	w, form, err := v.walletForm("Replace "+v.NameOf(v.arg("id")), "Replace card")
 	if err != nil {
 		return nil, err
 	}
+	if v.codeToReplace() != v.subject.card.GetCodeId() {
+		form.Text, form.Button = "This card is replaced already. To replace its new code too, start from the card's page.", ""
+		return form, nil
+	}
+
 	form.Text = "The old code stops working at once. The new one has the same end, and the balance of " +
 		money.Text(w.GetBalanceMinor(), w.GetCurrency()) + "."
 	form.Danger, form.Fields = true, []field{printedCodeField(), reasonField(v, "Recorded with the old code")}
@@ -159,6 +168,7 @@ func (v *visit) replaceCard() (string, error) {
 	}
 	res, err := v.credits.ReplaceGiftCard(v.ctx, &cofferv1.ReplaceGiftCardRequest{
 		Wallet: v.arg("id"), IdempotencyKey: key, Code: v.takeCode(), Reason: displayReason(v.reason().String()),
+		ExpectedCodeId: v.codeToReplace(),
 	})
 	return v.successURL(err, "code", "id", res.GetCodeId())
 }

@@ -81,6 +81,7 @@ func (v *visit) collectionRequest(s orderSummary) (*cofferv1.CommitOrderRequest,
 
 	return &cofferv1.CommitOrderRequest{
 		OrderId: o.GetOrderId(), Revision: o.GetVerdictRevision(), Paid: true, PaymentId: v.arg("payment"), AmountMinor: &amount,
+		ExpectedDueMinor: o.DueMinor,
 	}, nil
 }
 

@@ -171,7 +171,7 @@ func (v *visit) limitForm(verb string) (*confirmation, *cofferv1.Limit, error) {
 // updateLimit applies the update m to the limit that the form names. It returns the URL to redirect to, which is built
 // from page and id.
 func (v *visit) updateLimit(m *cofferv1.UpdateLimitRequest, page, id string) (string, error) {
-	m.Limit = v.arg("id")
+	m.Limit, m.ExpectedVersion = v.arg("id"), new(v.subject.limit.GetVersion())
 	res, err := v.limits.UpdateLimit(v.ctx, m)
 	return v.successURL(err, page, "id", id, "unconfirmed", unconfirmed(res.GetRegions()))
 }

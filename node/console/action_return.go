@@ -227,13 +227,8 @@ func (v *visit) sendRefund(build func(orderSummary) (*cofferv1.RefundOrderReques
 		return "", err
 	}
 
-	// This stops a colleague's form that has passed the console's check at the same instant.
 	m.ExpectedOwedMinor = new(s.GetOrder().GetOwedMinor())
 	_, err = v.reservations.RefundOrder(v.ctx, m)
-	if detailOf(err).GetField() == "expected_owed_minor" {
-		return "", errSubjectChanged
-	}
-
 	if err == nil && m.GetGoodwillMinor() > 0 {
 		return v.To("order", "id", m.GetOrderId(), "done", gaveGoodwill), nil
 	}

@@ -172,6 +172,7 @@ func (v *visit) setAlert() (string, error) {
 	key, badReason := v.attributedReason()
 	if err = cmp.Or(err, badAmount, badReason); err == nil {
 		m := &cofferv1.UpdateWalletRequest{Wallet: w.GetWallet(), IdempotencyKey: key, AlertBelowMinor: &below}
+		m.ExpectedVersion = new(v.subject.budget.GetVersion())
 		_, err = v.credits.UpdateWallet(v.ctx, m)
 	}
 	return v.successURL(err, "wallet", "id", v.arg("id"))
@@ -234,7 +235,7 @@ func (v *visit) setDebt() (string, error) {
 		return "", err
 	}
 
-	m.IdempotencyKey = key
+	m.IdempotencyKey, m.ExpectedVersion = key, new(v.subject.budget.GetVersion())
 	_, err = v.credits.UpdateWallet(v.ctx, m)
 	return v.successURL(err, "wallet", "id", v.arg("id"))
 }

@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"testing"
@@ -121,5 +122,83 @@ func TestPageReadsBoundedRequests(t *testing.T) {
 	}
 	if rows[0] != rows[1] {
 		t.Errorf("the page reads %d rows with 250 requests, and %d with 500", rows[0], rows[1])
+	}
+}
+
+// The order has two socks, and owes 8.00 for each that comes back.
+func TestReturnWaitsUntilAnotherIsDecided(t *testing.T) {
+	t.Parallel()
+	s, ana := openTill(t)
+	s.sellLined()
+	s.requireApproval(ledger.OpReverse)
+	ben, approver := s.as(t, "operator"), s.as(t, "approver")
+	const refused = "with another refund of this order, is waiting for approval"
+
+	preview := func(b *browser) *page { return b.preview(b.open("return?id=lined"), sockUnits, "1", "reason", "torn") }
+	approve := func(request *page) {
+		approver.fill(approver.open("approve?id="+request.url.Query().Get("id"))).has(t, "You approved the request.")
+	}
+
+	ofAna, ofBen := preview(ana), preview(ben)
+	request := ana.fill(ofAna)
+	ben.press(ofBen).has(t, refused)
+	preview(ben).has(t, refused)
+	ana.fill(ofAna).omits(t, refused)
+
+	approve(request)
+	ana.open(linedPage).has(t, "Owed</dt><dd>8.00")
+
+	approve(ben.fill(preview(ben)))
+	ana.open(linedPage).has(t, "Owed</dt><dd>16.00")
+}
+
+// The shop's own returns do not wait for each other, and do not hold up a person's that came first.
+func TestReportedReturnsMayWaitTogether(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.sellLined()
+	s.requireApproval(ledger.OpReverse)
+
+	request := b.fill(b.open("return?id=lined"), sockUnits, "1", "reason", "torn")
+	for _, line := range []string{"socks", "shoes"} {
+		_, err := s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{
+			OrderId: "lined", RefundId: line, Lines: []*cofferv1.RefundLine{{LineId: line, Quantity: 1}},
+		})
+		wantReason(t, ledger.ApprovalRequired, err)
+	}
+
+	approver := s.as(t, "approver")
+	approver.fill(approver.open("approve?id="+request.url.Query().Get("id"))).has(t, "You approved the request.")
+}
+
+// Before format 11 no return is provisional, so each of the two marks must be enough.
+func TestEnteredReturnsOfOneBatchWaitInTurn(t *testing.T) {
+	t.Parallel()
+	for name, mark := range map[string]func(*ledger.OrderCommand){
+		"provisional":   func(c *ledger.OrderCommand) { c.Refund.Provisional = true },
+		"expected owed": func(c *ledger.OrderCommand) { c.ExpectedOwed = new(int64) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, _ := openTill(t)
+			s.sellLined()
+			s.requireApproval(ledger.OpReverse)
+
+			var cmds []ledger.Command
+			for _, person := range []string{"ana", "ben"} {
+				c := ledger.Command{
+					Op: ledger.OpRefundOrder, Key: ledger.OrderKey{Tenant: tenant, Order: "lined"}, ID: person, By: ledger.Caller{Person: person},
+					Order: &ledger.OrderCommand{Refund: &ledger.RefundRequest{Goodwill: 500}},
+				}
+				mark(c.Order)
+				cmds = append(cmds, c)
+			}
+
+			results := s.Batch(ledger.BucketID{Budget: ledger.BudgetID{Tenant: tenant, Key: "AUTUMN"}}, cmds...)
+			for i, want := range []ledger.Code{ledger.ApprovalRequired, ledger.ApprovalIllegalState} {
+				if !errors.Is(results[i].Err, &ledger.Rejection{Code: want}) {
+					t.Errorf("the goodwill of %s gets %v, want %s", cmds[i].ID, results[i].Err, want)
+				}
+			}
+		})
 	}
 }

@@ -36,6 +36,8 @@ type subject struct {
 
 	// A request takes its version or expected value from these, so that the API rejects any change after the check.
 	budget *cofferv1.Budget
+	limit  *cofferv1.Limit
+	card   *cofferv1.WalletCard
 	code   *cofferv1.Coupon
 	batch  *cofferv1.CodeBatch
 	order  orderSummary

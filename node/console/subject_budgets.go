@@ -132,15 +132,27 @@ func (v *visit) newCodesSubject() (subject, error) {
 	return s, err
 }
 
-func (v *visit) debtSubject() (subject, error) {
+// walletSubject returns the request's wallet, still without facts. It reads the version first, so that the version is never
+// newer than the settings.
+func (v *visit) walletSubject() (subject, *cofferv1.Wallet, error) {
+	s, _, err := v.budgetSubject()
+	if err != nil {
+		return s, nil, err
+	}
+
 	w, err := v.namedWallet()
+	return s, w, err
+}
+
+func (v *visit) debtSubject() (subject, error) {
+	s, w, err := v.walletSubject()
 	p := cmp.Or(w.GetPolicy(), &cofferv1.WalletPolicy{})
 
 	debtCap := "not set"
 	if p.DebtCapMinor != nil {
 		debtCap = money.Text(p.GetDebtCapMinor(), w.GetCurrency())
 	}
-	s := subject{noun: "wallet", facts: []fact{{"Its debt cap", debtCap}, {"The bound of a cost above its hold", settleLabel(p)}}}
+	s.facts = []fact{{"Its debt cap", debtCap}, {"The bound of a cost above its hold", settleLabel(p)}}
 
 	m, invalid := v.debtArg(w)
 	sameCap := m.GetClearDebtCap() == (p.DebtCapMinor == nil) && m.GetDebtCapMinor() == p.GetDebtCapMinor()
@@ -148,9 +160,9 @@ func (v *visit) debtSubject() (subject, error) {
 }
 
 func (v *visit) alertSubject() (subject, error) {
-	w, err := v.namedWallet()
+	s, w, err := v.walletSubject()
 	current := w.GetPolicy().GetAlertBelowMinor()
-	s := subject{noun: "wallet", facts: []fact{{"Its alert", "at " + money.Text(current, w.GetCurrency())}}}
+	s.facts = []fact{{"Its alert", "at " + money.Text(current, w.GetCurrency())}}
 
 	below, invalid := parseAmount("The amount", v.arg("amount"), w.GetCurrency())
 	return s.withSetting(invalid == nil && below == current), err
@@ -163,7 +175,7 @@ func (v *visit) cardSubject() (subject, error) {
 	}
 
 	card := w.GetCard()
-	s := subject{noun: "gift card", facts: []fact{{"Its code", card.GetMaskedCode()}, opaque(card.GetCodeId())}}
+	s := subject{noun: "gift card", facts: []fact{{"Its code", card.GetMaskedCode()}, opaque(card.GetCodeId())}, card: card}
 	s.repeated, err = v.wasSent()
 	return s, err
 }

@@ -14,7 +14,7 @@ import (
 // limitSubject returns the request's limit, with its maximum as the first fact.
 func (v *visit) limitSubject() (subject, *cofferv1.Limit, error) {
 	_, l, err := v.limitForm("")
-	return subject{noun: "limit", facts: []fact{{"Its maximum", limitAmount(l.GetMax(), l.GetCurrency())}}}, l, err
+	return subject{noun: "limit", facts: []fact{{"Its maximum", limitAmount(l.GetMax(), l.GetCurrency())}}, limit: l}, l, err
 }
 
 func (v *visit) maximumSubject() (subject, error) {
@@ -60,7 +60,7 @@ func (v *visit) exceptionsSubject() (subject, error) {
 func (v *visit) allowanceSubject() (subject, error) {
 	a, err := v.allowanceOf(v.arg("id"), v.arg("customer"))
 	current := a.Usage.GetMax()
-	s := subject{noun: "customer's allowance", facts: []fact{{"Its maximum", limitAmount(current, "")}}}
+	s := subject{noun: "customer's allowance", facts: []fact{{"Its maximum", limitAmount(current, "")}}, limit: a.Limit}
 	return s.withSetting(v.arg("max") == fmt.Sprint(current)), err
 }
 

@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"fmt"
+	"html"
 	"maps"
 	"net/http"
 	"net/url"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/node/console"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
@@ -348,4 +350,22 @@ func TestRequesterWithdrawsAnOpenRequest(t *testing.T) {
 	path := "approval?" + request.url.RawQuery
 	s.as(t, "approver").open(path).omits(t, "Withdraw…")
 	b.perform(path, "withdraw").has(t, "You withdrew the request", "Withdrawn by operator")
+}
+
+func TestBackDoesNotReplaceACardAgain(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	d.sellCard(&cofferv1.SellGiftCardRequest{Wallet: "gift", Code: printedCard})
+	link := regexp.MustCompile(`href="(replace-card[^"]*)"`)
+
+	from := d.b.open("wallet?id=gift")
+	for range 2 { // from the wallet's page, and then from that of the new code
+		form := html.UnescapeString(link.FindStringSubmatch(from.body)[1])
+		from = d.b.fill(d.b.open(form), "reason", "lost")
+		from.has(t, "This is the new code.")
+
+		again := d.b.open(form)
+		again.has(t, "This card is replaced already.")
+		again.omits(t, ">Replace card<")
+	}
 }

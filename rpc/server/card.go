@@ -102,6 +102,7 @@ func (s *creditService) ReplaceGiftCard(ctx context.Context, m *cofferv1.Replace
 	if err != nil {
 		return nil, err
 	}
+	req.ExpectedCode = m.GetExpectedCodeId()
 	card, err := s.store.ReplaceCard(withAliases(ctx), req, m.GetReason())
 	if err != nil {
 		return nil, err

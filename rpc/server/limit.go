@@ -39,6 +39,7 @@ func (s *limitService) UpdateLimit(ctx context.Context, m *cofferv1.UpdateLimitR
 	}
 
 	c := limits.Change{Max: m.Max, Paused: m.Paused, AlertOnSpend: m.AlertOnSpend, Exceptions: convert.ExceptionsOf(m.GetExceptions())}
+	c.ExpectedVersion = m.ExpectedVersion
 	if m.Alerts != nil {
 		c.AlertPercents = new(convert.AlertPercentsOf(m.GetAlerts().GetPercents()))
 	}

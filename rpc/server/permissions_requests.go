@@ -111,7 +111,12 @@ func probesCurrency(m *cofferv1.PreviewRequest) bool {
 // limitObjection objects to an update of a limit that changes more than its exceptions, and otherwise returns "".
 func limitObjection(request any) string {
 	m, isUpdate := request.(*cofferv1.UpdateLimitRequest)
-	if isUpdate && !proto.Equal(m, &cofferv1.UpdateLimitRequest{Limit: m.GetLimit(), Exceptions: m.GetExceptions()}) {
+	if !isUpdate {
+		return ""
+	}
+
+	allowed := &cofferv1.UpdateLimitRequest{Limit: m.GetLimit(), Exceptions: m.GetExceptions(), ExpectedVersion: m.ExpectedVersion}
+	if !proto.Equal(m, allowed) {
 		return "may change only the exceptions of a limit"
 	}
 	return ""

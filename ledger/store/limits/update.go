@@ -2,7 +2,9 @@ package limits
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -23,6 +25,8 @@ type Change struct {
 	// AlertPercents replaces all alerts.
 	AlertPercents *[]int
 	AlertOnSpend  *bool
+	// ExpectedVersion is the version that the limit must have, unless it has the new values already.
+	ExpectedVersion *uint64
 }
 
 // NoEnd is the end with which a [Change] makes an exception permanent.
@@ -79,7 +83,7 @@ func (s *Limits) Update(ctx context.Context, tenant, name string, c Change, by l
 	if len(c.Exceptions) > ledger.MaxExceptionChanges { // before they are read
 		return nil, ledger.CheckExceptionChanges(c.Exceptions)
 	}
-	return s.update(ctx, tenant, name, by, c.Exceptions, func(l *ledger.Limit, folded []ledger.Exception) *ledger.Rejection {
+	return s.update(ctx, tenant, name, by, c.ExpectedVersion, c.Exceptions, func(l *ledger.Limit, folded []ledger.Exception) *ledger.Rejection {
 		completeEnds(l, folded, s.db.Now())
 		return c.apply(l, folded)
 	})
@@ -88,7 +92,7 @@ func (s *Limits) Update(ctx context.Context, tenant, name string, c Change, by l
 // update applies the function change to a limit. changes holds the exceptions that it sets. It gets a folded copy
 // of those, which it may complete.
 func (s *Limits) update(
-	ctx context.Context, tenant, name string, by ledger.Caller, changes []ledger.Exception,
+	ctx context.Context, tenant, name string, by ledger.Caller, expectedVersion *uint64, changes []ledger.Exception,
 	change func(l *ledger.Limit, folded []ledger.Exception) *ledger.Rejection,
 ) (l *ledger.Limit, err error) {
 	sharedBudget, err := s.sharedBudget(ctx, tenant, name)
@@ -120,7 +124,7 @@ func (s *Limits) update(
 		if bytes.Equal(schema.EncodeLimit(l), schema.EncodeLimit(&old)) {
 			return nil, nil, nil // no change
 		}
-		if r := ledger.CheckAnyValues(folded); r != nil {
+		if r := cmp.Or(checkVersion(&old, expectedVersion), ledger.CheckAnyValues(folded)); r != nil {
 			return nil, nil, r
 		}
 		if err := s.checkBacklog(tx, sharedBudget, &old, l); err != nil {
@@ -145,6 +149,17 @@ func (s *Limits) update(
 		return l, err
 	}
 	return s.withFirstExceptions(ctx, l)
+}
+
+// checkVersion rejects a change whose sender has seen another version of l. expected is nil for any.
+func checkVersion(l *ledger.Limit, expected *uint64) *ledger.Rejection {
+	if expected == nil || *expected == l.Version {
+		return nil
+	}
+	return &ledger.Rejection{
+		Code: ledger.IllegalState, Field: "expected_version", Value: fmt.Sprint(*expected), Limit: fmt.Sprint(l.Version),
+		Message: "is not the current version of limit " + l.Name, Instead: "read the limit again (coffer limit get)",
+	}
 }
 
 // check validates a new or changed limit. changes holds the exceptions that the call sets.
@@ -176,7 +191,7 @@ func (s *Limits) Redo(ctx context.Context, r *approval.Request) error {
 		_, _, err = s.Create(ctx, next, by)
 		return err
 	}
-	_, err = s.update(ctx, r.Tenant, name, by, next.Exceptions, func(l *ledger.Limit, _ []ledger.Exception) *ledger.Rejection {
+	_, err = s.update(ctx, r.Tenant, name, by, nil, next.Exceptions, func(l *ledger.Limit, _ []ledger.Exception) *ledger.Rejection {
 		return applyProposal(l, next)
 	})
 	return err

@@ -88,6 +88,7 @@ var usedBy = map[string][]ledger.Op{
 	"CallerKey":   ops("BUDGETS"),
 	"Step":        ops("BENEFITS"),
 
+	"ExpectedVersion":     ops("UPDATE"),
 	"BudgetGuessed":       ops("RESERVE"),
 	"By.LowersOnlyRecent": ops("SETTLE"),
 
@@ -120,6 +121,7 @@ var usedBy = map[string][]ledger.Op{
 	"Order":                        ops("ORDERS"),
 	"Order.Revision":               ops("HOLD_ORDER COMMIT_ORDER RELEASE_ORDER"),
 	"Order.ExpectedOwed":           ops("REFUND_ORDER"),
+	"Order.ExpectedDue":            ops("COMMIT_ORDER"),
 	"Order.Refund":                 ops("REFUND_ORDER"),
 	"Order.Refund.Reversal":        nil, // a request of its own; see TestCopiesOfAReversal
 	"Order.Refund.NeverReceived":   nil, // as above
@@ -199,7 +201,7 @@ var commandCopies = map[string]commandCopy{
 			{"Budget", ops("BREAKAGE"), "the command has no receipt"},
 			{"Correlation By Term CallerKey NeedsLive", nil, "a retry may come from another sender"},
 			{guesses, nil, "they describe a routing hint"},
-			{"Omitted Order.PaysDue Order.ExpectedOwed", nil, "they only decide whether a new command is accepted"},
+			{"Omitted Order.PaysDue Order.ExpectedOwed Order.ExpectedDue ExpectedVersion", nil, "they only decide whether a new command is accepted"},
 			{"Step " + progress + " " + ofCarts, nil, "they are internal, and not part of the request"},
 			{"Amount TTL UpTo", ops("ADJUST"), "a step is fenced instead of compared"},
 			{codes, nil, "a code may be a secret, so CodeID stands for it"},
@@ -226,7 +228,7 @@ var commandCopies = map[string]commandCopy{
 			{"Term", nil, "the request may be approved under a later leader"},
 			{"Step", nil, "the steps of a cart never wait for approval"},
 			{"Order.Repair.Outdated NeedsLive By.Resent " + progress, nil, "they belong to one sending of the command"},
-			{"Omitted Order.ExpectedOwed", nil, "they were checked"},
+			{"Omitted Order.ExpectedOwed Order.ExpectedDue ExpectedVersion", nil, "they were checked"},
 			{"Terms.Successor", nil, "such a void is approved with its FUND"},
 			{"Increase", nil, "a proposal with it is rejected"},
 			{"ZeroCost", nil, "a refund without an amount or lines implies it"},
@@ -241,7 +243,7 @@ var commandCopies = map[string]commandCopy{
 			{"Budget Term NeedsLive " + progress + " " + ofCarts, nil, "they belong to one sending of the command, not to the change"},
 			{"Order.Benefits.BudgetGuessed", nil, "the guess was verified"},
 			{"Order.Benefits.CodeType", nil, "it was checked"},
-			{"Omitted Order.PaysDue Order.ExpectedOwed", nil, "they were checked"},
+			{"Omitted Order.PaysDue Order.ExpectedOwed Order.ExpectedDue", nil, "they were checked"},
 			{"By.Proposes", nil, "a change is approved before it starts"},
 			{"Order.Refund Order.Channel Order.Repair", nil, "the order's history has them"},
 			{"Order.Benefits.Code", nil, "a code may be a secret, so CodeID stands for it"},
@@ -259,6 +261,7 @@ var commandCopies = map[string]commandCopy{
 			{"Budget", ops("ORDERS"), "it is a routing hint"},
 			{guesses, nil, "they describe a routing hint"},
 			{"Omitted Order.PaysDue", nil, "the step sets them itself"},
+			{"Order.ExpectedDue", nil, "a step has not read the order"},
 			{"By.Proposes", nil, "a proposer cannot start a saga"},
 			{"By.Resent", nil, "a saga runs only once the store is live, and its lost steps are resent as calls"},
 			{codes, nil, "a code may be a secret, and a saga's definition and input are stored and shown"},

@@ -599,6 +599,11 @@ components:
           description: The currency of amount_minor. Defaults to the order's currency. Any other currency gives the verdict REVIEW.
           maxLength: 12
           type: string
+        expected_due_minor:
+          description: If set, a new payment is rejected with ILLEGAL_STATE unless the order's due_minor is exactly this amount, so that two people cannot both enter the same collection. A repeat is not checked. Leave it out of a provider's report.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         order_id:
           description: Your own id for the order.
           maxLength: 128
@@ -2317,7 +2322,10 @@ components:
             While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report one late.
           type: boolean
         expected_owed_minor:
-          description: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this amount, so that two people cannot both enter the same payout. A repeat is not checked.
+          description: |-
+            If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this amount, so that two people cannot both enter the same payout. A repeat is not checked.
+
+            A return or goodwill with this field is also rejected while another refund waits for approval, as a provisional one is.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -2393,6 +2401,8 @@ components:
             Marks a return or goodwill that a person enters, and that the shop may report later under its own id.
 
             The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of this one. Either id then undoes it. A case asks a person to check that no second unit has come back.
+
+            While another refund of the order waits for approval, a new provisional one is rejected with APPROVAL_ILLEGAL_STATE.
           type: boolean
         reason:
           description: |-

@@ -525,6 +525,9 @@ components:
         frozen:
           description: Freezes the wallet. An update without it lifts that freeze, unless the balance has a grant name.
           type: boolean
+        gift_card:
+          description: States that a record without a code is the balance of its wallet's gift card. Otherwise it counts as store credit, which a gift card refuses.
+          type: boolean
         grant:
           description: Distinguishes several balances of one wallet.
           type: string
@@ -2077,6 +2080,11 @@ components:
         currency:
           description: The currency of amount_minor. Defaults to the order's currency. Any other currency gives the verdict REVIEW.
           maxLength: 12
+          type: string
+        expected_due_minor:
+          description: If set, a new payment is rejected with ILLEGAL_STATE unless the order's due_minor is exactly this amount, so that two people cannot both enter the same collection. A repeat is not checked. Leave it out of a provider's report.
+          example: "1250"
+          pattern: ^-?[0-9]+$
           type: string
         order_id:
           description: Your own id for the order.
@@ -8482,7 +8490,10 @@ components:
             While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report one late.
           type: boolean
         expected_owed_minor:
-          description: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this amount, so that two people cannot both enter the same payout. A repeat is not checked.
+          description: |-
+            If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this amount, so that two people cannot both enter the same payout. A repeat is not checked.
+
+            A return or goodwill with this field is also rejected while another refund waits for approval, as a provisional one is.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -8558,6 +8569,8 @@ components:
             Marks a return or goodwill that a person enters, and that the shop may report later under its own id.
 
             The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of this one. Either id then undoes it. A case asks a person to check that no second unit has come back.
+
+            While another refund of the order waits for approval, a new provisional one is rejected with APPROVAL_ILLEGAL_STATE.
           type: boolean
         reason:
           description: |-
@@ -8940,6 +8953,10 @@ components:
         code:
           description: The text of a printed card. By default a code is generated.
           maxLength: 256
+          type: string
+        expected_code_id:
+          description: If set, the call is rejected with CODE_ILLEGAL_STATE unless this is the ID of the card's current code, so that it cannot revoke a code that somebody has just handed out. A repeat is not checked.
+          maxLength: 128
           type: string
         idempotency_key:
           description: 'Makes retries safe: requests with the same key take effect only once.'
@@ -11707,6 +11724,11 @@ components:
           items:
             $ref: '#/components/schemas/LimitException'
           type: array
+        expected_version:
+          description: If set, the update is rejected with ILLEGAL_STATE unless the limit has this version, or already has the new values.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
         limit:
           maxLength: 128
           type: string
@@ -11772,6 +11794,11 @@ components:
         debt_cap_minor:
           example: "1250"
           pattern: ^-?[0-9]+$
+          type: string
+        expected_version:
+          description: If set, the update is rejected with BUDGET_CHANGED unless the wallet has this version, which GetBudget returns. A repeat is not checked.
+          example: "42"
+          pattern: ^[0-9]+$
           type: string
         idempotency_key:
           description: 'Makes retries safe: requests with the same key take effect only once.'

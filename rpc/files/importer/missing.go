@@ -74,7 +74,9 @@ func (f *File) planSpent(missing []*cofferv1.ImportTarget, found *Comparison, re
 			continue
 		}
 
-		balance := &cofferv1.BalanceRecord{Wallet: target.GetId(), Currency: target.GetCurrency(), BalanceMinor: new(int64(0))}
+		balance := &cofferv1.BalanceRecord{
+			Wallet: target.GetId(), Currency: target.GetCurrency(), BalanceMinor: new(int64(0)), GiftCard: target.GetGiftCard(),
+		}
 		f.spent = append(f.spent, &cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Balance{Balance: balance}})
 	}
 	found.Emptied = len(f.spent)

@@ -43,7 +43,7 @@ var fieldsOf = map[string][]ledger.Op{
 	"Target":     {ledger.OpResolve},
 	// Commands on budgets are not forwarded.
 	"Kind": nil, "Priority": nil, "Kinds": nil, "Buckets": nil, "Policy": nil, "Limits": nil, "Changes": nil, "Version": nil,
-	"From": nil, "To": nil, "CallerKey": nil, "Terms": nil, "Price": nil,
+	"From": nil, "To": nil, "CallerKey": nil, "Terms": nil, "Price": nil, "ExpectedVersion": nil,
 	// The executor replaces a code with its ID before it forwards the command.
 	"Code":     nil,
 	"CodeType": {ledger.OpReserve},

@@ -55,7 +55,7 @@ func openingBalanceOf(tenant string, m *cofferv1.BalanceRecord) (*store.OpeningB
 		Wallet: ledger.ParseBudget(tenant, m.GetWallet()), Grant: m.GetGrant(), Amount: m.GetBalanceMinor(),
 		Currency: m.GetCurrency(), Starts: starts, Expires: expires, Frozen: m.GetFrozen(),
 		Priority: uint16(min(m.GetPriority(), math.MaxUint16)), Kinds: sortedNames(m.GetKinds()), Free: m.GetFree(),
-		Disabled: m.GetDisabled(), Expired: m.GetExpired(), Price: price,
+		Disabled: m.GetDisabled(), Expired: m.GetExpired(), Price: price, OfCard: m.GetGiftCard(),
 	}
 	if m.Priority == nil && expires.IsZero() {
 		o.Priority = ledger.MaxPriority

@@ -112,6 +112,7 @@ func CommitOrderOf(tenant string, m *cofferv1.CommitOrderRequest) ledger.Command
 	// An unset amount differs from 0. If 40 are due, the first stands for 40, and the second says that nothing was charged.
 	if m != nil {
 		cart.Amount = m.AmountMinor
+		cart.ExpectedDue = m.ExpectedDueMinor
 	}
 
 	// The quotes are sorted, so that a retry makes the same command.

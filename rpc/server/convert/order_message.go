@@ -88,6 +88,8 @@ func commitOrderMessage(c *ledger.Command) *cofferv1.CommitOrderRequest {
 		Channel:       cart.Channel,
 		CollectByTime: Timestamp(cart.CollectBy),
 		Quotes:        quotes,
+
+		ExpectedDueMinor: cart.ExpectedDue,
 	}
 }
 

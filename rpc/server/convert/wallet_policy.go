@@ -71,6 +71,8 @@ func UpdateWalletOf(tenant string, m *cofferv1.UpdateWalletRequest) (ledger.Comm
 		Policy: &cofferv1.BudgetPolicy{OverCommit: m.GetOverCommit(), LateCommit: m.GetLateSettle(), MaxLifetime: m.GetMaxLifetime()},
 	})
 
+	c.ExpectedVersion = m.ExpectedVersion
+
 	p := &c.Policy
 	p.Overdraft, p.DebtCap, p.AlertBelow = m.GetOverdraftMinor(), m.GetDebtCapMinor(), m.GetAlertBelowMinor()
 	p.SettleIntoDebt, p.Zeros = m.GetSettleIntoDebt(), statedZerosOf(m.DebtCapMinor, m.GetOverCommit(), m.SettleIntoDebt)

@@ -65,6 +65,7 @@ func (s *Desk) putRequest(cur, next *approval.Request) error {
 	err := s.approvals.Put(s.tx, s.now, cur, next)
 	s.Applying = false
 	delete(s.requests, requestID{next.Tenant, next.ID}) // so that later commands in the batch read the new value
+	delete(s.indexes, next.Command.Key)
 	return err
 }
 

@@ -6,7 +6,37 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
+
+// maxRequestsOfOrder bounds the approval requests that are read for one order.
+const maxRequestsOfOrder = 1000
+
+// requestIndex starts the read of the index of an order's requests, unless it has begun.
+func (s *Desk) requestIndex(order ledger.OrderKey) kv.Rows {
+	return *s.indexes.Get(order, func() *kv.Rows {
+		all := s.db.Keys.ApprovalsOf(order.Tenant, order.Order).All()
+		return new(s.tx.Range(all, kv.RangeOptions{Limit: maxRequestsOfOrder}))
+	})
+}
+
+// CheckEnteredReturn applies [approval.CheckEnteredReturn] to the stored requests of the order of c.
+func (s *Desk) CheckEnteredReturn(c *ledger.Command) error {
+	entries, _, err := s.requestIndex(c.Key).Wait()
+	if err != nil {
+		return err
+	}
+
+	requests, err := schema.Approvals.ResolveAll(&s.db.Keys, s.tx, entries)
+	if err != nil {
+		return err
+	}
+	if rejection := approval.CheckEnteredReturn(s.now, c, requests); rejection != nil {
+		return rejection
+	}
+	return nil
+}
 
 // AdmitRefund is like AdmitBenefit for a RefundOrder or its undo, which moves the given shares of an order's benefits.
 // One request covers all of them. Rules apply to the order's total in each currency, including its earlier refunds.

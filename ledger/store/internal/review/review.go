@@ -44,6 +44,7 @@ type Desk struct {
 	policies  cell.Map[string, cell.Cell[*approval.Policy]]
 	requests  cell.Map[requestID, cell.Cell[*approval.Request]]
 	movements cell.Map[string, cell.Cell[approval.Recent]] // by key
+	indexes   cell.Map[ledger.OrderKey, kv.Rows]
 	// unfetched holds the commands whose cases prefetchCases has yet to read.
 	unfetched []*ledger.Command
 }
@@ -65,6 +66,9 @@ func (s *Desk) Prefetch(cmds []*ledger.Command) {
 		s.policy(tenantOf(c)).Prefetch(s.tx, cell.Serializable)
 		s.request(requestOf(c)).Prefetch(s.tx, cell.Serializable)
 		s.prefetchSums(c)
+		if c.IsEnteredReturn() {
+			s.requestIndex(c.Key)
+		}
 		if c.Op == ledger.OpUndoRefund {
 			s.request(requestOf(refundOf(c))).Prefetch(s.tx, cell.Serializable)
 		}

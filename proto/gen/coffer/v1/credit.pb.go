@@ -2997,9 +2997,12 @@ type UpdateWalletRequest struct {
 	// If true, the wallet has the default debt cap again. It excludes debt_cap_minor.
 	ClearDebtCap bool `protobuf:"varint,12,opt,name=clear_debt_cap,json=clearDebtCap,proto3" json:"clear_debt_cap,omitempty"`
 	// Replaces the further thresholds. An empty list removes them.
-	MoreAlerts    *WalletAlerts `protobuf:"bytes,13,opt,name=more_alerts,json=moreAlerts,proto3" json:"more_alerts,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MoreAlerts *WalletAlerts `protobuf:"bytes,13,opt,name=more_alerts,json=moreAlerts,proto3" json:"more_alerts,omitempty"`
+	// If set, the update is rejected with BUDGET_CHANGED unless the wallet has this version, which GetBudget returns. A
+	// repeat is not checked.
+	ExpectedVersion *uint64 `protobuf:"varint,14,opt,name=expected_version,json=expectedVersion,proto3,oneof" json:"expected_version,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *UpdateWalletRequest) Reset() {
@@ -3121,6 +3124,13 @@ func (x *UpdateWalletRequest) GetMoreAlerts() *WalletAlerts {
 		return x.MoreAlerts
 	}
 	return nil
+}
+
+func (x *UpdateWalletRequest) GetExpectedVersion() uint64 {
+	if x != nil && x.ExpectedVersion != nil {
+		return *x.ExpectedVersion
+	}
+	return 0
 }
 
 type UpdateWalletResponse struct {
@@ -3997,9 +4007,12 @@ type ReplaceGiftCardRequest struct {
 	// The text of a printed card. By default a code is generated.
 	Code string `protobuf:"bytes,3,opt,name=code,proto3" json:"code,omitempty"`
 	// Recorded with the revoked codes.
-	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// If set, the call is rejected with CODE_ILLEGAL_STATE unless this is the ID of the card's current code, so that it
+	// cannot revoke a code that somebody has just handed out. A repeat is not checked.
+	ExpectedCodeId string `protobuf:"bytes,5,opt,name=expected_code_id,json=expectedCodeId,proto3" json:"expected_code_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ReplaceGiftCardRequest) Reset() {
@@ -4056,6 +4069,13 @@ func (x *ReplaceGiftCardRequest) GetCode() string {
 func (x *ReplaceGiftCardRequest) GetReason() string {
 	if x != nil {
 		return x.Reason
+	}
+	return ""
+}
+
+func (x *ReplaceGiftCardRequest) GetExpectedCodeId() string {
+	if x != nil {
+		return x.ExpectedCodeId
 	}
 	return ""
 }
@@ -6566,7 +6586,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x04plan\x18\x03 \x01(\tB\t\xbaH\x06r\x04\x10\x01(@R\x04plan\"X\n" +
 	"\x0fEndPlanResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xbf\x06\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x84\a\n" +
 	"\x13UpdateWalletRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -6586,11 +6606,13 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x10settle_into_debt\x18\v \x01(\bH\x03R\x0esettleIntoDebt\x88\x01\x01\x12$\n" +
 	"\x0eclear_debt_cap\x18\f \x01(\bR\fclearDebtCap\x128\n" +
 	"\vmore_alerts\x18\r \x01(\v2\x17.coffer.v1.WalletAlertsR\n" +
-	"moreAlertsB\x12\n" +
+	"moreAlerts\x12.\n" +
+	"\x10expected_version\x18\x0e \x01(\x04H\x04R\x0fexpectedVersion\x88\x01\x01B\x12\n" +
 	"\x10_overdraft_minorB\x11\n" +
 	"\x0f_debt_cap_minorB\x14\n" +
 	"\x12_alert_below_minorB\x13\n" +
-	"\x11_settle_into_debt\"]\n" +
+	"\x11_settle_into_debtB\x13\n" +
+	"\x11_expected_version\"]\n" +
 	"\x14UpdateWalletResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x8e\x01\n" +
@@ -6682,14 +6704,15 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\rnever_expires\x18\x04 \x01(\bR\fneverExpires\"_\n" +
 	"\x16ExtendGiftCardResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xb1\x01\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xe5\x01\n" +
 	"\x16ReplaceGiftCardRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
 	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\x12\x1c\n" +
 	"\x04code\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x02R\x04code\x12 \n" +
-	"\x06reason\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x02R\x06reason\"\x8d\x01\n" +
+	"\x06reason\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x02R\x06reason\x122\n" +
+	"\x10expected_code_id\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x0eexpectedCodeId\"\x8d\x01\n" +
 	"\x17ReplaceGiftCardResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x12\n" +

@@ -277,6 +277,9 @@ type BalanceRecord struct {
 	// The deferred revenue of the balance; see GrantRequest.price_minor. An update without it keeps the price of each credit.
 	PriceMinor    *int64 `protobuf:"varint,14,opt,name=price_minor,json=priceMinor,proto3,oneof" json:"price_minor,omitempty"`
 	PriceCurrency string `protobuf:"bytes,15,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
+	// States that a record without a code is the balance of its wallet's gift card. Otherwise it counts as store credit,
+	// which a gift card refuses.
+	GiftCard      bool `protobuf:"varint,16,opt,name=gift_card,json=giftCard,proto3" json:"gift_card,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -414,6 +417,13 @@ func (x *BalanceRecord) GetPriceCurrency() string {
 		return x.PriceCurrency
 	}
 	return ""
+}
+
+func (x *BalanceRecord) GetGiftCard() bool {
+	if x != nil {
+		return x.GiftCard
+	}
+	return false
 }
 
 // UsageRecord is a past use of a code, of limits, or of both. It moves no money, and counts even beyond a maximum.
@@ -1173,7 +1183,7 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\x04used\x18\x06 \x01(\x03R\x04used\x12\x1a\n" +
 	"\bcustomer\x18\a \x01(\tR\bcustomer\x12\x1b\n" +
 	"\tclaim_key\x18\b \x01(\tR\bclaimKey\x12\x19\n" +
-	"\bbatch_id\x18\t \x01(\tR\abatchId\"\xbb\x04\n" +
+	"\bbatch_id\x18\t \x01(\tR\abatchId\"\xd8\x04\n" +
 	"\rBalanceRecord\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05grant\x18\x02 \x01(\tR\x05grant\x12(\n" +
@@ -1193,7 +1203,8 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\aexpired\x18\r \x01(\bR\aexpired\x12$\n" +
 	"\vprice_minor\x18\x0e \x01(\x03H\x02R\n" +
 	"priceMinor\x88\x01\x01\x12%\n" +
-	"\x0eprice_currency\x18\x0f \x01(\tR\rpriceCurrencyB\x10\n" +
+	"\x0eprice_currency\x18\x0f \x01(\tR\rpriceCurrency\x12\x1b\n" +
+	"\tgift_card\x18\x10 \x01(\bR\bgiftCardB\x10\n" +
 	"\x0e_balance_minorB\v\n" +
 	"\t_priorityB\x0e\n" +
 	"\f_price_minor\"\xf3\x02\n" +

@@ -567,9 +567,11 @@ type UpdateLimitRequest struct {
 	// Replaces the limit's alerts in this region. An empty list removes them.
 	Alerts *LimitAlerts `protobuf:"bytes,7,opt,name=alerts,proto3" json:"alerts,omitempty"`
 	// Sets Limit.alert_on_spend in this region, for later holds.
-	AlertOnSpend  *bool `protobuf:"varint,8,opt,name=alert_on_spend,json=alertOnSpend,proto3,oneof" json:"alert_on_spend,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	AlertOnSpend *bool `protobuf:"varint,8,opt,name=alert_on_spend,json=alertOnSpend,proto3,oneof" json:"alert_on_spend,omitempty"`
+	// If set, the update is rejected with ILLEGAL_STATE unless the limit has this version, or already has the new values.
+	ExpectedVersion *uint64 `protobuf:"varint,9,opt,name=expected_version,json=expectedVersion,proto3,oneof" json:"expected_version,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *UpdateLimitRequest) Reset() {
@@ -656,6 +658,13 @@ func (x *UpdateLimitRequest) GetAlertOnSpend() bool {
 		return *x.AlertOnSpend
 	}
 	return false
+}
+
+func (x *UpdateLimitRequest) GetExpectedVersion() uint64 {
+	if x != nil && x.ExpectedVersion != nil {
+		return *x.ExpectedVersion
+	}
+	return 0
 }
 
 type UpdateLimitResponse struct {
@@ -1259,7 +1268,7 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\x05limit\x18\x01 \x01(\v2\x10.coffer.v1.LimitB\x06\xbaH\x03\xc8\x01\x01R\x05limit\"Y\n" +
 	"\x13CreateLimitResponse\x12&\n" +
 	"\x05limit\x18\x01 \x01(\v2\x10.coffer.v1.LimitR\x05limit\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xac\x03\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xf1\x03\n" +
 	"\x12UpdateLimitRequest\x12 \n" +
 	"\x05limit\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05limit\x12\x1e\n" +
@@ -1272,10 +1281,12 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"exceptions\x18\x06 \x03(\v2\x19.coffer.v1.LimitExceptionB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\n" +
 	"exceptions\x12.\n" +
 	"\x06alerts\x18\a \x01(\v2\x16.coffer.v1.LimitAlertsR\x06alerts\x12)\n" +
-	"\x0ealert_on_spend\x18\b \x01(\bH\x02R\falertOnSpend\x88\x01\x01B\x06\n" +
+	"\x0ealert_on_spend\x18\b \x01(\bH\x02R\falertOnSpend\x88\x01\x01\x12.\n" +
+	"\x10expected_version\x18\t \x01(\x04H\x03R\x0fexpectedVersion\x88\x01\x01B\x06\n" +
 	"\x04_maxB\t\n" +
 	"\a_pausedB\x11\n" +
-	"\x0f_alert_on_spend\"w\n" +
+	"\x0f_alert_on_spendB\x13\n" +
+	"\x11_expected_version\"w\n" +
 	"\x13UpdateLimitResponse\x12&\n" +
 	"\x05limit\x18\x01 \x01(\v2\x10.coffer.v1.LimitR\x05limit\x128\n" +
 	"\aregions\x18\x02 \x01(\v2\x1e.coffer.v1.RegionConfirmationsR\aregions\"6\n" +

@@ -954,6 +954,9 @@ type CommitOrderRequest struct {
 	// If the revision is paid already, the call only sets the date. The furthest date counts, and may be up to a year
 	// ahead. An edit needs its own date.
 	CollectByTime *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=collect_by_time,json=collectByTime,proto3" json:"collect_by_time,omitempty"`
+	// If set, a new payment is rejected with ILLEGAL_STATE unless the order's due_minor is exactly this amount, so that
+	// two people cannot both enter the same collection. A repeat is not checked. Leave it out of a provider's report.
+	ExpectedDueMinor *int64 `protobuf:"varint,10,opt,name=expected_due_minor,json=expectedDueMinor,proto3,oneof" json:"expected_due_minor,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1051,6 +1054,13 @@ func (x *CommitOrderRequest) GetCollectByTime() *timestamppb.Timestamp {
 		return x.CollectByTime
 	}
 	return nil
+}
+
+func (x *CommitOrderRequest) GetExpectedDueMinor() int64 {
+	if x != nil && x.ExpectedDueMinor != nil {
+		return *x.ExpectedDueMinor
+	}
+	return 0
 }
 
 func (x *CommitOrderRequest) GetCorrelationId() string {
@@ -1300,9 +1310,13 @@ type RefundOrderRequest struct {
 	//
 	// The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of this
 	// one. Either id then undoes it. A case asks a person to check that no second unit has come back.
+	//
+	// While another refund of the order waits for approval, a new provisional one is rejected with APPROVAL_ILLEGAL_STATE.
 	Provisional bool `protobuf:"varint,19,opt,name=provisional,proto3" json:"provisional,omitempty"`
 	// If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this amount, so that two people
 	// cannot both enter the same payout. A repeat is not checked.
+	//
+	// A return or goodwill with this field is also rejected while another refund waits for approval, as a provisional one is.
 	ExpectedOwedMinor *int64 `protobuf:"varint,18,opt,name=expected_owed_minor,json=expectedOwedMinor,proto3,oneof" json:"expected_owed_minor,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -7046,7 +7060,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	" \x01(\x0e2\x13.coffer.v1.CodeTypeB\b\xbaH\x05\x82\x01\x02\x10\x01R\bcodeType\x12$\n" +
 	"\bline_ids\x18\v \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\xc8\x01R\alineIds\";\n" +
 	"\x11HoldOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xae\x04\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\x81\x05\n" +
 	"\x12CommitOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12\x1a\n" +
@@ -7058,12 +7072,15 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\famount_minor\x18\x06 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12#\n" +
 	"\bcurrency\x18\a \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\x12\"\n" +
 	"\achannel\x18\b \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\achannel\x12B\n" +
-	"\x0fcollect_by_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\rcollectByTime\x12/\n" +
+	"\x0fcollect_by_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\rcollectByTime\x12:\n" +
+	"\x12expected_due_minor\x18\n" +
+	" \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x01R\x10expectedDueMinor\x88\x01\x01\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1aK\n" +
 	"\vQuotesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12&\n" +
 	"\x05value\x18\x02 \x01(\v2\x10.coffer.v1.QuoteR\x05value:\x028\x01B\x0f\n" +
-	"\r_amount_minor\"=\n" +
+	"\r_amount_minorB\x15\n" +
+	"\x13_expected_due_minor\"=\n" +
 	"\x13CommitOrderResponse\x12&\n" +
 	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\x89\x01\n" +
 	"\x13ReleaseOrderRequest\x12%\n" +

@@ -41,6 +41,7 @@ class LimitService(AsyncService):
         exceptions: List[messages.LimitException] | None = None,
         alerts: messages.LimitAlerts | None = None,
         alert_on_spend: bool | None = None,
+        expected_version: int | None = None,
     ) -> messages.UpdateLimitResponse:
         """UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a
         lowered maximum. If a shared budget lists the limit, the change applies to all of its regions, and the
@@ -57,6 +58,9 @@ class LimitService(AsyncService):
         alerts: Replaces the limit's alerts in this region. An empty list removes them.
 
         alert_on_spend: Sets Limit.alert_on_spend in this region, for later holds.
+
+        expected_version: If set, the update is rejected with ILLEGAL_STATE unless the limit has this version, or
+        already has the new values.
         """
         return await self._unary("LimitService/UpdateLimit", messages.UpdateLimitResponse, {
             "limit": limit,
@@ -67,6 +71,7 @@ class LimitService(AsyncService):
             "exceptions": exceptions,
             "alerts": alerts,
             "alert_on_spend": alert_on_spend,
+            "expected_version": expected_version,
         })
 
     async def delete_limit(
@@ -1025,6 +1030,7 @@ class CreditService(AsyncService):
         settle_into_debt: bool | None = None,
         clear_debt_cap: bool | None = None,
         more_alerts: messages.WalletAlerts | None = None,
+        expected_version: int | None = None,
     ) -> messages.UpdateWalletResponse:
         """UpdateWallet changes a wallet's policy or limits. Lowering the overdraft or debt cap does not affect
         existing debt.
@@ -1038,6 +1044,9 @@ class CreditService(AsyncService):
         clear_debt_cap: If true, the wallet has the default debt cap again. It excludes debt_cap_minor.
 
         more_alerts: Replaces the further thresholds. An empty list removes them.
+
+        expected_version: If set, the update is rejected with BUDGET_CHANGED unless the wallet has this version,
+        which GetBudget returns. A repeat is not checked.
         """
         return await self._unary("CreditService/UpdateWallet", messages.UpdateWalletResponse, {
             "wallet": wallet,
@@ -1053,6 +1062,7 @@ class CreditService(AsyncService):
             "settle_into_debt": settle_into_debt,
             "clear_debt_cap": clear_debt_cap,
             "more_alerts": more_alerts,
+            "expected_version": expected_version,
         })
 
     async def merge_wallets(
@@ -1256,6 +1266,7 @@ class CreditService(AsyncService):
         idempotency_key: str,
         code: str | None = None,
         reason: str | None = None,
+        expected_code_id: str | None = None,
     ) -> messages.ReplaceGiftCardResponse:
         """ReplaceGiftCard revokes the codes of a gift card, ends their holds, and gives the card a new code. The
         balance and the end stay. A card that was revoked, or whose customer was erased, pays again.
@@ -1267,12 +1278,16 @@ class CreditService(AsyncService):
         code: The text of a printed card. By default a code is generated.
 
         reason: Recorded with the revoked codes.
+
+        expected_code_id: If set, the call is rejected with CODE_ILLEGAL_STATE unless this is the ID of the card's
+        current code, so that it cannot revoke a code that somebody has just handed out. A repeat is not checked.
         """
         return await self._unary("CreditService/ReplaceGiftCard", messages.ReplaceGiftCardResponse, {
             "wallet": wallet,
             "idempotency_key": idempotency_key,
             "code": code,
             "reason": reason,
+            "expected_code_id": expected_code_id,
         })
 
     async def get_wallet(
@@ -2272,6 +2287,7 @@ class ReservationService(AsyncService):
         currency: str | None = None,
         channel: str | None = None,
         collect_by_time: Timestamp | None = None,
+        expected_due_minor: int | None = None,
         correlation_id: str | None = None,
     ) -> messages.CommitOrderResponse:
         """CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds.
@@ -2345,6 +2361,10 @@ class ReservationService(AsyncService):
         If the revision is paid already, the call only sets the date. The furthest date counts, and may be up to a
         year ahead. An edit needs its own date.
 
+        expected_due_minor: If set, a new payment is rejected with ILLEGAL_STATE unless the order's due_minor is
+        exactly this amount, so that two people cannot both enter the same collection. A repeat is not checked.
+        Leave it out of a provider's report.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return await self._unary("ReservationService/CommitOrder", messages.CommitOrderResponse, {
@@ -2357,6 +2377,7 @@ class ReservationService(AsyncService):
             "currency": currency,
             "channel": channel,
             "collect_by_time": collect_by_time,
+            "expected_due_minor": expected_due_minor,
             "correlation_id": correlation_id,
         })
 
@@ -2518,8 +2539,14 @@ class ReservationService(AsyncService):
         The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of
         this one. Either id then undoes it. A case asks a person to check that no second unit has come back.
 
+        While another refund of the order waits for approval, a new provisional one is rejected with
+        APPROVAL_ILLEGAL_STATE.
+
         expected_owed_minor: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this
         amount, so that two people cannot both enter the same payout. A repeat is not checked.
+
+        A return or goodwill with this field is also rejected while another refund waits for approval, as a
+        provisional one is.
         """
         return await self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
             "order_id": order_id,

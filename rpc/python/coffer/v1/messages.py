@@ -3101,6 +3101,10 @@ class CommitOrderRequest(TypedDict, total=False):
     #: If the revision is paid already, the call only sets the date. The furthest date counts, and may be up to a
     #: year ahead. An edit needs its own date.
     collect_by_time: Timestamp
+    #: If set, a new payment is rejected with ILLEGAL_STATE unless the order's due_minor is exactly this amount, so
+    #: that two people cannot both enter the same collection. A repeat is not checked. Leave it out of a provider's
+    #: report.
+    expected_due_minor: int
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -3202,9 +3206,15 @@ class RefundOrderRequest(TypedDict, total=False):
     #:
     #: The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of
     #: this one. Either id then undoes it. A case asks a person to check that no second unit has come back.
+    #:
+    #: While another refund of the order waits for approval, a new provisional one is rejected with
+    #: APPROVAL_ILLEGAL_STATE.
     provisional: bool
     #: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this amount, so that two
     #: people cannot both enter the same payout. A repeat is not checked.
+    #:
+    #: A return or goodwill with this field is also rejected while another refund waits for approval, as a
+    #: provisional one is.
     expected_owed_minor: int
 
 
@@ -3614,6 +3624,9 @@ class UpdateWalletRequest(TypedDict, total=False):
     clear_debt_cap: bool
     #: Replaces the further thresholds. An empty list removes them.
     more_alerts: WalletAlerts
+    #: If set, the update is rejected with BUDGET_CHANGED unless the wallet has this version, which GetBudget
+    #: returns. A repeat is not checked.
+    expected_version: int
 
 
 class MergeWalletsRequest(TypedDict, total=False):
@@ -5378,6 +5391,9 @@ class BalanceRecord(TypedDict, total=False):
     #: each credit.
     price_minor: int
     price_currency: str
+    #: States that a record without a code is the balance of its wallet's gift card. Otherwise it counts as store
+    #: credit, which a gift card refuses.
+    gift_card: bool
 
 
 class UsageRecord(TypedDict, total=False):

@@ -280,6 +280,7 @@ class Orders(Service):
         currency: str | None = None,
         channel: str | None = None,
         collect_by_time: Timestamp | None = None,
+        expected_due_minor: int | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
         """CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds.
@@ -353,6 +354,10 @@ class Orders(Service):
         If the revision is paid already, the call only sets the date. The furthest date counts, and may be up to a
         year ahead. An edit needs its own date.
 
+        expected_due_minor: If set, a new payment is rejected with ILLEGAL_STATE unless the order's due_minor is
+        exactly this amount, so that two people cannot both enter the same collection. A repeat is not checked.
+        Leave it out of a provider's report.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         response = self._unary("ReservationService/CommitOrder", messages.CommitOrderResponse, {
@@ -365,6 +370,7 @@ class Orders(Service):
             "currency": currency,
             "channel": channel,
             "collect_by_time": collect_by_time,
+            "expected_due_minor": expected_due_minor,
             "correlation_id": correlation_id,
         })
         return response["order"]
@@ -528,8 +534,14 @@ class Orders(Service):
         The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of
         this one. Either id then undoes it. A case asks a person to check that no second unit has come back.
 
+        While another refund of the order waits for approval, a new provisional one is rejected with
+        APPROVAL_ILLEGAL_STATE.
+
         expected_owed_minor: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this
         amount, so that two people cannot both enter the same payout. A repeat is not checked.
+
+        A return or goodwill with this field is also rejected while another refund waits for approval, as a
+        provisional one is.
         """
         response = self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
             "order_id": order_id,
@@ -891,6 +903,7 @@ class AsyncOrders(AsyncService):
         currency: str | None = None,
         channel: str | None = None,
         collect_by_time: Timestamp | None = None,
+        expected_due_minor: int | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
         """CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds.
@@ -964,6 +977,10 @@ class AsyncOrders(AsyncService):
         If the revision is paid already, the call only sets the date. The furthest date counts, and may be up to a
         year ahead. An edit needs its own date.
 
+        expected_due_minor: If set, a new payment is rejected with ILLEGAL_STATE unless the order's due_minor is
+        exactly this amount, so that two people cannot both enter the same collection. A repeat is not checked.
+        Leave it out of a provider's report.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         response = await self._unary("ReservationService/CommitOrder", messages.CommitOrderResponse, {
@@ -976,6 +993,7 @@ class AsyncOrders(AsyncService):
             "currency": currency,
             "channel": channel,
             "collect_by_time": collect_by_time,
+            "expected_due_minor": expected_due_minor,
             "correlation_id": correlation_id,
         })
         return response["order"]
@@ -1139,8 +1157,14 @@ class AsyncOrders(AsyncService):
         The first later call that is not provisional, and has the same units or goodwill, is answered as a repeat of
         this one. Either id then undoes it. A case asks a person to check that no second unit has come back.
 
+        While another refund of the order waits for approval, a new provisional one is rejected with
+        APPROVAL_ILLEGAL_STATE.
+
         expected_owed_minor: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this
         amount, so that two people cannot both enter the same payout. A repeat is not checked.
+
+        A return or goodwill with this field is also rejected while another refund waits for approval, as a
+        provisional one is.
         """
         response = await self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
             "order_id": order_id,
