@@ -57,7 +57,28 @@ func (b *backlog) Accept() (net.Conn, error) {
 	if b.gate.awaitRoom() {
 		b.noteCrowd(began)
 	}
-	return b.Listener.Accept()
+
+	for {
+		began = time.Now()
+		conn, err := b.Listener.Accept()
+		if err != nil || !b.isFlood() || !hasHungUp(conn) {
+			return conn, err
+		}
+
+		// The kernel of a caller who has left still delivers its first message. In a flood, most connections are such,
+		// so they count against the handshakes' share of the time.
+		_ = conn.Close()
+		if b.gate.callsWait() {
+			b.noteCrowd(began)
+			time.Sleep(restAfter(time.Since(began)))
+		}
+	}
+}
+
+// isFlood reports whether the last series of crowds is a flood that has not ended.
+func (b *backlog) isFlood() bool {
+	hasLasted := b.crowdedUntil.Sub(b.crowdedSince) >= floodAfter
+	return hasLasted && time.Since(b.crowdedUntil) < floodAfter
 }
 
 // noteCrowd notes a crowd that has lasted until now.
@@ -67,7 +88,7 @@ func (b *backlog) noteCrowd(began time.Time) {
 	}
 	b.crowdedUntil = time.Now()
 
-	if b.crowdedUntil.Sub(b.crowdedSince) >= floodAfter {
+	if b.isFlood() {
 		b.queue.shorten()
 	}
 }

@@ -92,8 +92,11 @@ func (g *Gate) passOn(took time.Duration) {
 		<-g.turns
 		return
 	}
-	time.AfterFunc(min(restFactor*took, maxRest), func() { <-g.turns })
+	time.AfterFunc(restAfter(took), func() { <-g.turns })
 }
+
+// restAfter returns the rest that follows work on a new connection while calls wait.
+func restAfter(took time.Duration) time.Duration { return min(restFactor*took, maxRest) }
 
 func (g *Gate) addWaiting(n int) {
 	g.mu.Lock()
