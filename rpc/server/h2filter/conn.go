@@ -85,8 +85,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 
 // beginFrames starts the filter. early has the bytes that were read with the preface.
 func (c *Conn) beginFrames(early []byte) {
-	out := &outbound{conn: c.Conn}
-	source := io.MultiReader(bytes.NewReader(early), flushingReader{c.Conn, out})
+	source := io.MultiReader(bytes.NewReader(early), c.Conn)
 
 	in := &inbound{source: bufio.NewReader(source), unfinished: map[uint32]bool{}, streamWindow: initialWindow}
 	in.decoder = hpack.NewDecoder(headerTableBytes, in.addField)
@@ -94,20 +93,7 @@ func (c *Conn) beginFrames(early []byte) {
 	in.encoder = hpack.NewEncoder(&in.block)
 
 	c.in = in
-	c.out.Store(out)
-}
-
-// flushingReader sends the filter's frames before it waits for more requests, so that many refusals share a write.
-type flushingReader struct {
-	conn net.Conn
-	out  *outbound
-}
-
-func (r flushingReader) Read(p []byte) (int, error) {
-	if err := r.out.flush(); err != nil {
-		return 0, err
-	}
-	return r.conn.Read(p)
+	c.out.Store(&outbound{conn: c.Conn})
 }
 
 // Write implements net.Conn.

@@ -3,19 +3,23 @@ package h2filter
 import (
 	"net"
 	"sync"
-	"sync/atomic"
+	"time"
 
 	"golang.org/x/net/http2"
 )
 
-// maxPendingBytes bounds the refusals that wait to be sent. Beyond it, requests pass.
-const maxPendingBytes = 64 << 10
+const (
+	// A write costs more than the rest of a refusal, so refusals wait for others to share it: for flushDelay, or until
+	// they fill a TLS record.
+	flushDelay = 10 * time.Millisecond
+	flushBytes = 16 << 10
+	// maxPendingBytes bounds the refusals that wait to be sent. Beyond it, requests pass.
+	maxPendingBytes = 64 << 10
+)
 
 // outbound puts the filter's frames between those of net/http.
 type outbound struct {
 	conn net.Conn
-	// hasPending spares the reading goroutine the lock, which net/http holds for as long as its caller does not read.
-	hasPending atomic.Bool
 
 	mu sync.Mutex
 	// pending has the filter's frames, and returned the window of the bodies that it has dropped.
@@ -40,8 +44,12 @@ func (o *outbound) add(r *refusal, stream uint32) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
+	o.scheduleFlush()
 	o.pending = r.appendTo(o.pending, stream)
-	o.hasPending.Store(true)
+
+	if len(o.pending) >= flushBytes {
+		_ = o.sendPending() // as in flush
+	}
 }
 
 // returnWindow lets the caller send n more bytes, in place of those that net/http has not seen.
@@ -49,8 +57,17 @@ func (o *outbound) returnWindow(n uint32) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
+	o.scheduleFlush()
 	o.returned += n
-	o.hasPending.Store(true)
+}
+
+func (o *outbound) hasPending() bool { return len(o.pending) > 0 || o.returned > 0 }
+
+// scheduleFlush precedes the queueing of a frame. A frame that is already waiting has its flush.
+func (o *outbound) scheduleFlush() {
+	if !o.hasPending() {
+		time.AfterFunc(flushDelay, o.flush)
+	}
 }
 
 // pass writes for net/http.
@@ -86,19 +103,16 @@ func (o *outbound) follow(sent []byte) {
 }
 
 // flush sends the filter's frames now, or leaves them to the write that completes a frame of net/http.
-func (o *outbound) flush() error {
-	if !o.hasPending.Load() {
-		return nil
-	}
-
+func (o *outbound) flush() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.sendPending()
+
+	_ = o.sendPending() // net/http notices a broken connection by its own reads and writes
 }
 
 func (o *outbound) sendPending() error {
 	isBetweenFrames := len(o.header) == 0 && o.payloadLeft == 0 && !o.inHeaders
-	if !isBetweenFrames || !o.hasPending.Swap(false) {
+	if !isBetweenFrames || !o.hasPending() {
 		return nil
 	}
 
