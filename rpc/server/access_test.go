@@ -384,8 +384,7 @@ func TestNodesAndTokens(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	srv := httptest.NewServer(s)
-	defer srv.Close()
+	srv := serveAsNode(t, s)
 	p := NewPeerClient("n1", nil)
 	defer p.Close()
 	cmds := []ledger.Command{{Op: ledger.OpRelease, Key: ledger.OrderKey{Tenant: "shop", Order: "o", Benefit: "b"}, Attempt: 1}}

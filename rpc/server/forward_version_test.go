@@ -3,7 +3,6 @@ package server
 import (
 	"bytes"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"testing"
@@ -161,8 +160,7 @@ func TestForwardsOfOlderNodes(t *testing.T) {
 	if res.StatusCode != http.StatusNotImplemented || len(exec.commands()) != 0 {
 		t.Errorf("an older node's call: %s, %d ran", res.Status, len(exec.commands()))
 	}
-	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotImplemented) }))
-	defer older.Close()
+	older := serveAsNode(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotImplemented) }))
 	p := NewPeerClient("n1", nil)
 	defer p.Close()
 	if got, err := p.Forward(t.Context(), older.URL, 5, firstCommands()); err == nil {

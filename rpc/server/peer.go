@@ -102,7 +102,12 @@ type PeerClient struct {
 // NewPeerClient returns a client that calls other nodes. The argument from is the ID of the calling node. If t is not
 // nil, its certificate authenticates the calling node.
 func NewPeerClient(from string, t *tls.Config) *PeerClient {
-	return NewPeerClientWithTransport(from, redial.New(&http.Transport{TLSClientConfig: t, MaxIdleConnsPerHost: 4}))
+	// A flooded node holds new connections back. HTTP/2 needs none for a concurrent call, or after a call that has timed out.
+	protocols := new(http.Protocols)
+	protocols.SetHTTP2(true)
+	protocols.SetUnencryptedHTTP2(true)
+
+	return NewPeerClientWithTransport(from, redial.New(&http.Transport{TLSClientConfig: t.Clone(), Protocols: protocols}))
 }
 
 // NewPeerClientWithTransport is like NewPeerClient but uses the transport rt.

@@ -3,9 +3,11 @@ package server
 import (
 	"context"
 	"errors"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -23,9 +25,55 @@ func peerServer(t *testing.T, exec Executor, allow func(*http.Request) bool) str
 	if err != nil {
 		t.Fatal(err)
 	}
-	srv := httptest.NewServer(s)
+	return serveAsNode(t, s).URL
+}
+
+// serveAsNode starts a server with the protocols of a node without TLS.
+func serveAsNode(t *testing.T, h http.Handler) *httptest.Server {
+	t.Helper()
+	srv := httptest.NewUnstartedServer(h)
+	srv.Config.Protocols = new(http.Protocols)
+	srv.Config.Protocols.SetHTTP1(true)
+	srv.Config.Protocols.SetUnencryptedHTTP2(true)
+
+	srv.Start()
 	t.Cleanup(srv.Close)
-	return srv.URL
+	return srv
+}
+
+// A flooded node holds new connections back, so its peers must get by with the one that they have.
+func TestPeerKeepsItsConnection(t *testing.T) {
+	arrived := make(chan string)
+	srv := serveAsNode(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		arrived <- r.RemoteAddr
+		<-r.Context().Done()
+	}))
+
+	p := NewPeerClient("n1", nil)
+	defer p.Close()
+
+	call := func() (from string, giveUp func()) {
+		ctx, cancel := context.WithCancel(t.Context())
+		var caller sync.WaitGroup
+		caller.Go(func() { _, _ = p.Forward(ctx, srv.URL, 5, nil) })
+
+		return <-arrived, func() {
+			cancel()
+			caller.Wait()
+		}
+	}
+
+	first, endFirst := call()
+	beside, endBeside := call()
+	endFirst()
+	after, endAfter := call()
+	endBeside()
+	endAfter()
+
+	if beside != first || after != first {
+		t.Errorf("the calls came from %s, %s and %s, want one connection", first, beside, after)
+	}
 }
 
 func TestPeerClient(t *testing.T) {
