@@ -7,6 +7,7 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -25,7 +26,9 @@ type httpServer struct {
 }
 
 // filterConfig leaves net/http room to answer a request whose headers are a little too large.
-var filterConfig = &h2filter.Config{Headers: server.RefusalHeaders, MaxHeaderBytes: maxHeaderBytes + 16<<10, IsBehind: isBehind}
+var filterConfig = &h2filter.Config{
+	Headers: server.RefusalHeaders, MaxHeaderBytes: maxHeaderBytes + 16<<10, FlushDelay: 10 * time.Millisecond, IsBehind: isBehind,
+}
 
 // server returns a server for HTTP/1.1 and HTTP/2, with or without TLS.
 func (n *Node) server(h http.Handler, connections *limitListener) (*httpServer, error) {

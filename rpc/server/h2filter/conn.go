@@ -7,6 +7,7 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/net/http2/hpack"
 
@@ -22,6 +23,8 @@ type Config struct {
 	Headers []string
 	// MaxHeaderBytes bounds the headers of a request. A larger request ends its connection.
 	MaxHeaderBytes int
+	// FlushDelay is how long a refusal waits for others to share its write, which costs more than the rest of it.
+	FlushDelay time.Duration
 	// IsBehind reports whether requests have been waiting in the socket of a connection. See [Repeat].
 	IsBehind func(net.Conn) bool
 }
@@ -93,7 +96,7 @@ func (c *Conn) beginFrames(early []byte) {
 	in.encoder = hpack.NewEncoder(&in.block)
 
 	c.in = in
-	c.out.Store(&outbound{conn: c.Conn})
+	c.out.Store(&outbound{conn: c.Conn, flushDelay: c.cfg.FlushDelay})
 }
 
 // Write implements net.Conn.

@@ -9,9 +9,7 @@ import (
 )
 
 const (
-	// A write costs more than the rest of a refusal, so refusals wait for others to share it: for flushDelay, or until
-	// they fill a TLS record.
-	flushDelay = 10 * time.Millisecond
+	// Refusals that fill a TLS record are sent without further delay.
 	flushBytes = 16 << 10
 	// maxPendingBytes bounds the refusals that wait to be sent. Beyond it, requests pass.
 	maxPendingBytes = 64 << 10
@@ -19,7 +17,8 @@ const (
 
 // outbound puts the filter's frames between those of net/http.
 type outbound struct {
-	conn net.Conn
+	conn       net.Conn
+	flushDelay time.Duration
 
 	mu sync.Mutex
 	// pending has the filter's frames, and returned the window of the bodies that it has dropped.
@@ -66,7 +65,7 @@ func (o *outbound) hasPending() bool { return len(o.pending) > 0 || o.returned >
 // scheduleFlush precedes the queueing of a frame. A frame that is already waiting has its flush.
 func (o *outbound) scheduleFlush() {
 	if !o.hasPending() {
-		time.AfterFunc(flushDelay, o.flush)
+		time.AfterFunc(o.flushDelay, o.flush)
 	}
 }
 

@@ -37,7 +37,7 @@ func TestRefusalsShareAWrite(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		conn := &countingConn{}
-		out := &outbound{conn: conn}
+		out := &outbound{conn: conn, flushDelay: 10 * time.Millisecond}
 
 		for stream := range uint32(20) {
 			out.add(r, 2*stream+1)
