@@ -7,7 +7,7 @@ import "fmt"
 type Omission struct {
 	Kind OmissionKind
 	// Item is the index of the line or benefit, for the kinds that concern one.
-	Item int
+	Item int32
 }
 
 // OmissionKind says what is left out.

@@ -55,12 +55,12 @@ func omittedOfHold(m *cofferv1.HoldOrderRequest) ledger.Omission {
 
 	lacksType := func(b *cofferv1.CartBenefit) bool { return b.GetCode() != "" && b.GetCodeType() == 0 }
 	if i := slices.IndexFunc(m.GetBenefits(), lacksType); i >= 0 {
-		return ledger.Omission{Kind: ledger.OmitsCodeTypeOfBenefit, Item: i}
+		return ledger.Omission{Kind: ledger.OmitsCodeTypeOfBenefit, Item: int32(i)}
 	}
 
 	lacksPrice := func(l *cofferv1.PricedLine) bool { return l.PriceMinor == nil }
 	if i := slices.IndexFunc(m.GetLines(), lacksPrice); i >= 0 {
-		return ledger.Omission{Kind: ledger.OmitsPriceOfLine, Item: i}
+		return ledger.Omission{Kind: ledger.OmitsPriceOfLine, Item: int32(i)}
 	}
 
 	if len(m.GetLines()) == 0 && m.TotalMinor == nil {

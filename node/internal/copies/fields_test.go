@@ -94,7 +94,7 @@ func (f *filler) setLeaf(v reflect.Value, path string, i int) {
 	case ledger.MoreAlerts:
 		value = ledger.MoreAlerts{int64(n), 1}
 	case ledger.Omission:
-		value = ledger.Omission{Kind: ledger.OmitsPriceOfLine, Item: n}
+		value = ledger.Omission{Kind: ledger.OmitsPriceOfLine, Item: int32(n)}
 	case *ledger.Rejection:
 		value = &ledger.Rejection{Code: ledger.InsufficientBudget, Message: fmt.Sprint(n)}
 	case *ledger.Attempt:

@@ -24,7 +24,8 @@ func readOmission(text string) ledger.Omission {
 	var o ledger.Omission
 	if _, rest, hasItem := strings.Cut(text, "["); hasItem {
 		index, _, _ := strings.Cut(rest, "]")
-		o.Item, _ = strconv.Atoi(index)
+		item, _ := strconv.ParseInt(index, 10, 32)
+		o.Item = int32(item)
 	}
 
 	for o.Kind = range ledger.OmissionKinds {
