@@ -228,7 +228,7 @@ var commandCopies = map[string]commandCopy{
 			{"Term", nil, "the request may be approved under a later leader"},
 			{"Step", nil, "the steps of a cart never wait for approval"},
 			{"Order.Repair.Outdated NeedsLive By.Resent " + progress, nil, "they belong to one sending of the command"},
-			{"Omitted Order.ExpectedOwed Order.ExpectedDue ExpectedVersion", nil, "they were checked"},
+			{"Omitted Order.ExpectedOwed ExpectedVersion", nil, "they were checked"},
 			{"Terms.Successor", nil, "such a void is approved with its FUND"},
 			{"Increase", nil, "a proposal with it is rejected"},
 			{"ZeroCost", nil, "a refund without an amount or lines implies it"},
