@@ -46,14 +46,14 @@ CreditService/ReleaseHold {"job_id":"running"}
 ImportService/ImportRecords {"update":true,"records":[{"balance":{$record}}]}
 ImportService/ImportRecords {"update":true,"records":[{"balance":{$record,"expire_time":"$time"}}]}
 ImportService/ImportRecords {"update":$bool,"records":[{"balance":{$record,"grant":"$id"}}]}
-ImportService/ImportRecords {"update":true,"records":[{"balance":{"wallet":"$card","currency":"BRL","balance_minor":0}}]}
-ImportService/ImportRecords {"update":true,"records":[{"balance":{"wallet":"$card","currency":"BRL","balance_minor":99999}}]}
+ImportService/ImportRecords {"update":true,"records":[{"balance":{"wallet":"$card","gift_card":true,"currency":"BRL","balance_minor":0}}]}
+ImportService/ImportRecords {"update":true,"records":[{"balance":{"wallet":"$card","gift_card":true,"currency":"BRL","balance_minor":99999}}]}
 FactService/SubmitFacts {"facts":[{"source":"s","event_id":"$id","kind":"FACT_KIND_JOB_FAILED","order_id":"running"}]}
 PaymentService/StartPayment {"payment_id":"p","order_id":"cart","revision":1,"channel":"c","amount_minor":9,"currency":"BRL"}
 PaymentService/ReportPayment {"payment_id":"p","result":"PAYMENT_RESULT_SUCCEEDED"}
 PaymentService/SettlePayment {"payment_id":"p","result":"PAYMENT_RESULT_SUCCEEDED","reason":"r"}
 PaymentService/RefundPayment {"payment_id":"p","refund_id":"r","amount_minor":9}
-PaymentService/BookStatement {"channel":"c","bookings":[{"payment_id":"p","returned":$bool,"amount_minor":9,"currency":"BRL"}]}
+PaymentService/BookStatement {"channel":"c","bookings":[{"payment_id":"p","date":"2026-03-01","returned":$bool,"amount_minor":9,"currency":"BRL"}]}
 ReservationService/HoldCart {"order_id":"priced","currency":"BRL","customer":"$wallet","use_wallet":true,"lines":[{"line_id":"a","price_minor":900000}]}
 ReservationService/HoldOrder {"order_id":"cart","revision":2,$ttl,"currency":"BRL","total_minor":90000000,"benefits":[{"benefit_key":"b","wallet":"$wallet",$money}]}
 ReservationService/CommitOrder {"order_id":"cart","revision":1,"payment_id":"p","amount_minor":90000000,"paid":$bool}
@@ -120,7 +120,7 @@ CreditService/Hold {"job_id":"running","wallet":"expiring",$fortune,$ttl}
 ReservationService/Reserve {$benefit,"wallet":"expiring",$fortune,$ttl}
 ReservationService/HoldOrder {"order_id":"cart","revision":1,$ttl,"currency":"BRL","total_minor":90000000,"benefits":[{"benefit_key":"b","wallet":"expiring",$fortune}]}
 ImportService/ImportRecords {"records":[{"balance":{"wallet":"emptied","code":{"code":"CARD-emptied"},$opening}}]}
-ImportService/ImportRecords {"update":true,"records":[{"balance":{"wallet":"emptied","currency":"BRL","balance_minor":0}}]}
+ImportService/ImportRecords {"update":true,"records":[{"balance":{"wallet":"emptied","gift_card":true,"currency":"BRL","balance_minor":0}}]}
 ImportService/ImportRecords {"records":[{"balance":{"wallet":"shortened","code":{"code":"CARD-shortened"},$opening}}]}
 CreditService/UpdateGrant {"wallet":"shortened","grant":"$imported",$key,"expire_time":"$tonight"}
 ImportService/ImportRecords {"records":[{"balance":{"wallet":"defunded","code":{"code":"CARD-defunded"},$opening}}]}

@@ -61,7 +61,7 @@ func (s *insider) expand(line string) string {
 			"fortune":  {`"amount_minor":100000,"currency":"BRL"`},
 			"opening":  {`"balance_minor":100000,"currency":"BRL"`},
 			"imported": {ledger.OpeningKey(storetest.Budget("shortened"), "", "1")},
-			"record":   {`"wallet":"$card","balance_minor":$amount,"currency":"BRL"`},
+			"record":   {`"wallet":"$card","gift_card":true,"balance_minor":$amount,"currency":"BRL"`},
 			"benefit":  {`"order_id":"held","benefit_key":"b"`},
 		}[name]
 		return s.expand(choices[s.rng.IntN(len(choices))])
@@ -99,6 +99,9 @@ func (s *insider) takeAll(c ledger.Command) int64 {
 	s.Must(c)
 	return c.Amount
 }
+
+// rejectsRecord reports whether a call has succeeded, but one of its records or commands has not.
+func rejectsRecord(response string) bool { return strings.Contains(response, `"error":`) }
 
 func linesOf(text string) []string { return strings.Split(strings.TrimSpace(text), "\n") }
 
@@ -138,7 +141,9 @@ func TestNoCallCreatesValueAlone(t *testing.T) {
 	for seed := range uint64(16) {
 		s := &insider{office: newOffice(t), rng: rand.New(rand.NewPCG(seed, 0)), request: "none"}
 		for _, line := range linesOf(fortunes) {
-			s.do("operator", s.expand(line))
+			if response := s.do("operator", s.expand(line)); rejectsRecord(response) {
+				t.Fatalf("%s: %s", line, response)
+			}
 		}
 
 		var accepted []string
@@ -148,7 +153,7 @@ func TestNoCallCreatesValueAlone(t *testing.T) {
 			response := s.try("operator", line)
 			if strings.Contains(response, string(ledger.ApprovalRequired)) {
 				s.request = s.valueOf("approval_id", response)
-			} else if !failed(response) {
+			} else if !failed(response) && !rejectsRecord(response) {
 				succeeded[strings.Fields(line)[0]], accepted = true, append(accepted, line)
 			}
 		}
