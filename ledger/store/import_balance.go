@@ -54,7 +54,7 @@ type balanceImport struct {
 	previous *schema.Opening
 	// inferred is set if that record is from before format 5.
 	inferred bool
-	// namesake is nil if the balance is that of a card, or is known to replace its own earlier version.
+	// namesake is nil unless the record might confuse a card with store credit of the same name.
 	namesake *namesake
 }
 
@@ -96,10 +96,7 @@ func (m *importer) planBalance(r kv.Reader, o OpeningBalance, card *coupon.Recor
 		return nil, err
 	}
 
-	// The earlier version of customer 1001 may be the balance of card 1001. A grant name or a card's derived name leaves no doubt.
-	isUnambiguous := w.Grant != "" || strings.HasPrefix(w.Wallet.Key, cardPrefix)
-	followsItself := version > 0 && isUnambiguous
-	if isCredit := card == nil && !w.OfCard; isCredit && !followsItself {
+	if w.mayHaveNamesake(version) {
 		if w.namesake, err = m.readNamesake(r, w.Wallet); err != nil {
 			return nil, err
 		}
@@ -336,13 +333,19 @@ func (m *importer) checkWallet(w *balanceImport, wallet *ledger.Budget) error {
 	reject := func(code ledger.Code, message string) error {
 		return &ledger.Rejection{Code: code, Field: "wallet", Value: name, Message: message}
 	}
-	joinsCard := w.namesake != nil && (w.namesake.isCard(wallet) || m.cards[w.Wallet])
+	joinsCard := w.namesake != nil && w.code == nil && (w.namesake.isCard(wallet) || m.cards[w.Wallet])
+	replacesCredit := w.namesake != nil && w.code != nil && len(w.namesake.codes) == 0
 
 	switch {
 	case wallet.Kind != ledger.KindWallet:
 		return reject(ledger.BudgetKindMismatch, "is a promotion budget")
 	case wallet.Currency != w.Currency:
 		return reject(ledger.CurrencyMismatch, "is in "+wallet.Currency+", not "+w.Currency)
+	case replacesCredit: // a card of 50 would take the place of the customer's 20
+		return &ledger.Rejection{
+			Code: ledger.BudgetKindMismatch, Field: "wallet", Value: name, Message: "was imported as store credit, and this record has a code",
+			Instead: "give the card another wallet name; if the wallet is this card, import its code first, as a code of that wallet",
+		}
 	case w.create != nil && !joinsCard, w.void == nil && w.fund == nil:
 		return nil
 	case wallet.State == ledger.BudgetClosed:

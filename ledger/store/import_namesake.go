@@ -2,6 +2,7 @@ package store
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -10,13 +11,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// namesake is what is known of the wallet that a balance without a code names.
+// namesake is what tells whether the wallet that a balance names is a gift card or store credit.
 type namesake struct {
 	codes []coupon.Code
 	// imported is set if the wallet has had a record without a grant name, as Coffer's export has for every wallet.
 	imported bool
 	// funded is when such a record first gave it a balance, or zero.
 	funded time.Time
+}
+
+// mayHaveNamesake reports whether w, whose latest version is given, might confuse customer 1001 with card 1001.
+func (w *balanceImport) mayHaveNamesake(version int) bool {
+	if w.code != nil {
+		isNewCode := w.code.old == nil
+		return isNewCode && version > 0
+	}
+
+	isUnambiguous := w.Grant != "" || strings.HasPrefix(w.Wallet.Key, cardPrefix)
+	followsItself := version > 0 && isUnambiguous
+	return !w.OfCard && !followsItself
 }
 
 func (m *importer) readNamesake(r kv.Reader, wallet ledger.BudgetID) (*namesake, error) {
