@@ -183,7 +183,8 @@ func (s *optionShopper) grow(o *cofferv1.Outcome) {
 
 // giveBack refunds the perk, or a part of another benefit.
 func (s *optionShopper) giveBack(o *cofferv1.Outcome) {
-	r := &cofferv1.ReverseRequest{OrderId: s.id, BenefitKey: o.GetBenefitKey(), RefundId: s.id + "-r", ZeroCost: o.GetBudget() == perkBudget}
+	refundID := s.id + "-r-" + o.GetBenefitKey()
+	r := &cofferv1.ReverseRequest{OrderId: s.id, BenefitKey: o.GetBenefitKey(), RefundId: refundID, ZeroCost: o.GetBudget() == perkBudget}
 	if r.ZeroCost {
 		s.perk = false
 	} else {

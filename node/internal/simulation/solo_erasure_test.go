@@ -1,6 +1,9 @@
 package simulation
 
 import (
+	"slices"
+	"strings"
+
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -17,7 +20,7 @@ func withdrawConsent(s *solo) {
 	must(s.agent, (*api).Reserve, guest)
 	must(s.agent, (*api).Release, &cofferv1.ReleaseRequest{OrderId: s.id, BenefitKey: "welcome"})
 
-	must(s.operator, (*api).EraseCustomer, &cofferv1.EraseCustomerRequest{ErasureId: "ticket", Customer: s.id})
+	must(s.operator, (*api).EraseCustomer, &cofferv1.EraseCustomerRequest{ErasureId: "ticket", Customer: s.id, ThisRegion: true})
 	await := func(state cofferv1.ErasureState) {
 		s.until(state.String(), func() bool { return read(s.operator, (*api).GetErasure, "ticket").GetState() == state })
 	}
@@ -30,9 +33,13 @@ func withdrawConsent(s *solo) {
 	s.received[budget] = 300
 	s.expectFunds(budget, plenty-300, 0)
 	s.expectAllowance(soloAllowance - 300)
+
+	isOtherRegion := func(r *cofferv1.ExportCustomerResponse) bool {
+		return r.GetKind() == "not reached" && strings.HasPrefix(r.GetText(), "region ")
+	}
 	for name, value := range hold.GetAttributes() {
 		request := &cofferv1.ExportCustomerRequest{Attribute: name, Customer: value}
-		if left := read(s.operator, (*api).ExportCustomer, request); len(left) > 0 {
+		if left := slices.DeleteFunc(read(s.operator, (*api).ExportCustomer, request), isOtherRegion); len(left) > 0 {
 			s.abort("after the erasure, the ledger still knows %v", left)
 		}
 	}

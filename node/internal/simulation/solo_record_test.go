@@ -42,7 +42,7 @@ func keepPlainOrder(s *solo) {
 	payout := &cofferv1.RefundOrderRequest{OrderId: plain, RefundId: "re_1", PaymentId: plain + "-p", PaymentAmountMinor: new(int64(40))}
 	approved(s.agent, (*api).RefundOrder, payout)
 
-	must(s.operator, (*api).EraseCustomer, &cofferv1.EraseCustomerRequest{ErasureId: "ticket-2", Customer: plain})
+	must(s.operator, (*api).EraseCustomer, &cofferv1.EraseCustomerRequest{ErasureId: "ticket-2", Customer: plain, ThisRegion: true})
 	s.until("the erasure", func() bool { return read(s.operator, (*api).GetErasure, "ticket-2").GetEndTime() != nil })
 	s.expectReason(plain, "erased")
 	if orders := listed(); len(orders) > 0 {

@@ -1,6 +1,9 @@
 package simulation
 
-import cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+import (
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
 
 // payOutReturn returns the hat of a cart with priced lines for a fee, after goodwill for it. Its payout fails, and the 150
 // that are owed again go into store credit, an exchange and a second payout. That exchange also replaces the coat.
@@ -39,7 +42,15 @@ func payOutReturn(s *solo) {
 	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2, AmountMinor: new(int64)})
 	s.expectOwed(30)
 
-	refund(&cofferv1.RefundOrderRequest{RefundId: "re_2", PaymentId: payment, PaymentAmountMinor: new(int64(30))}, 0)
+	// Two colleagues have seen that 30 are owed. Only the first one's payout counts, however often it arrives.
+	enteredPayout := func(id string) *cofferv1.RefundOrderRequest {
+		owed := new(int64(30))
+		return &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: id, PaymentId: payment, PaymentAmountMinor: owed, ExpectedOwedMinor: owed}
+	}
+	refund(enteredPayout("re_2"), 0)
+	mustFail(s.agent, (*api).RefundOrder, enteredPayout("re_3"), ledger.IllegalState)
+	refund(enteredPayout("re_2"), 0)
+
 	s.bookAgreeing(payment, map[string]int64{"ch_1": 400, "re_2": -30})
 	s.awaitCriticalCases(0)
 }

@@ -40,7 +40,7 @@ func totalUsage(s *solo) {
 	s.received[wallet] = 20
 	s.expectTotals(wallet, leaver, 20)
 
-	must(s.operator, (*api).EraseCustomer, &cofferv1.EraseCustomerRequest{ErasureId: "offboarding", Customer: leaver, IgnoreBalances: true})
+	must(s.operator, (*api).EraseCustomer, &cofferv1.EraseCustomerRequest{ErasureId: "offboarding", Customer: leaver, IgnoreBalances: true, ThisRegion: true})
 	s.until("the erasure", func() bool {
 		return read(s.operator, (*api).GetErasure, "offboarding").GetState() == cofferv1.ErasureState_ERASURE_STATE_COMPLETED
 	})
