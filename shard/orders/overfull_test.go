@@ -11,6 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/order"
+	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/shard/facts"
@@ -101,6 +103,15 @@ func TestSuccessOfAnOverfullOrderOpensACase(t *testing.T) {
 		s.refused(ledger.OperationLimit, paidFor("o", 1))
 		s.refused(ledger.OperationLimit, paidFor("o", 1))
 	}
+	byRegistration := func(s *shop) {
+		r := payment.Request{Tenant: tenant, ID: "p", Order: "o", Revision: 1, Amount: 2000, Currency: "BRL", Channel: "bank"}
+		_, err := s.Due.StartPayment(s.t.Context(), r.Normalize())
+		s.check(err)
+
+		report := payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}
+		_, err = s.Due.ReportPayment(s.t.Context(), payments.Key{Tenant: tenant, ID: "p"}, report)
+		s.check(err)
+	}
 
 	for _, tc := range []struct {
 		name, prefix string
@@ -112,6 +123,7 @@ func TestSuccessOfAnOverfullOrderOpensACase(t *testing.T) {
 		{"fact of a bound payment", "0", true, byFact},
 		{"commit", "0", false, byCommit},
 		{"commit of an order with its own row", "z", true, byCommit},
+		{"registered payment", "z", false, byRegistration},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			s := newWideShop(t)
@@ -124,6 +136,7 @@ func TestSuccessOfAnOverfullOrderOpensACase(t *testing.T) {
 			s.wantCaseForSuccess()
 			s.wantRows(schema.TableHistory, 0)
 			wantValue(t, "places of the order's row", len(s.places("o")), 1)
+			wantValue(t, "spent before the operator acts", s.totals("A").Committed, 0)
 
 			s.must(on(ledger.OpCommit, "o", "A", "p", 0))
 			wantValue(t, "spent by the operator", s.totals("A").Committed, 500)

@@ -18,7 +18,7 @@ import (
 // In the last two, the paid revision stays in force if a kept wallet or an exchange shows that the customer has its goods.
 
 // IsReversal reports whether a request gives back a payment, and no goods. Beside a ReversePayment, that can be a refund of
-// everything that names its payment, as a repair does.
+// everything that names its payment, which can have waited since store format 10.
 func (s Standing) IsReversal(request *ledger.RefundRequest) bool {
 	ofWholePayment := request.Everything && s.history.Payments.isSettledSuccess(request.Payment)
 	if request.Reversal || !ofWholePayment || !s.HasTotal() {
